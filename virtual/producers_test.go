@@ -2,10 +2,13 @@ package virtual
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"testing/synctest"
 	"time"
 
 	"github.com/fencepostmq/fencepost"
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
@@ -102,4 +105,101 @@ func sendInTransaction(ctx context.Context, client *kgo.Client, order string) er
 		return err
 	}
 	return client.EndTransaction(ctx, kgo.TryCommit)
+}
+
+// givesUp is a client's limit that is longer than each single fault, and shorter than a long outage.
+var givesUp = kgo.RecordDeliveryTimeout(2 * time.Minute)
+
+func isTemporary(err error) bool {
+	rejected, isRejected := errors.AsType[*kerr.Error](err)
+	return err != nil && (!isRejected || rejected.Retriable)
+}
+
+// inLoop calls a sender again after a temporary error.
+func inLoop(send sender) sender {
+	return func(ctx context.Context, client *kgo.Client, order string) error {
+		err := send(ctx, client, order)
+		if isTemporary(err) {
+			return send(ctx, client, order)
+		}
+		return err
+	}
+}
+
+func withDeadline(ctx context.Context, client *kgo.Client, order string) error {
+	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
+	defer cancel()
+	return sendOnce(ctx, client, order)
+}
+
+// withTime makes each send another record, so that only their number shows a duplicate.
+func withTime(ctx context.Context, client *kgo.Client, order string) error {
+	return sendOnce(ctx, client, fmt.Sprint(order, " at ", time.Now().UnixMilli()))
+}
+
+func ignoreTimeout(ctx context.Context, client *kgo.Client, order string) error {
+	if err := sendOnce(ctx, client, order); !isTemporary(err) {
+		return err
+	}
+	return nil
+}
+
+func abortAfterError(ctx context.Context, client *kgo.Client, order string) error {
+	if err := client.BeginTransaction(); err != nil {
+		return err
+	}
+	if err := sendOnce(ctx, client, order); err != nil {
+		return errors.Join(err, client.EndTransaction(ctx, kgo.TryAbort))
+	}
+	return client.EndTransaction(ctx, kgo.TryCommit)
+}
+
+// hangAfterError stands for a client that never returns once it has given a batch up.
+func hangAfterError(ctx context.Context, client *kgo.Client, order string) error {
+	if err := sendOnce(ctx, client, order); err != nil {
+		<-ctx.Done()
+	}
+	return nil
+}
+
+// reportsAll writes to two partitions in one request, and returns the first error. isWritten says which records it reports as written.
+func reportsAll(isWritten func(own, ofFirst error) bool) producer {
+	return func(ctx context.Context, b *fencepost.Broker) error {
+		client, err := newClient(b, kgo.Dialer(b.Dial), kgo.AlwaysRetryEOF(), kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.ManualFlushing())
+		if err != nil {
+			return err
+		}
+		defer client.Close()
+		results := make([]error, 2)
+		for i := range results {
+			record := &kgo.Record{Topic: "wide", Partition: int32(i), Value: fmt.Append(nil, "order ", i)}
+			client.Produce(ctx, record, func(_ *kgo.Record, err error) { results[i] = err })
+		}
+		synctest.Wait() // for the metadata, so that both records share a request
+		if err := client.Flush(ctx); err != nil {
+			return err
+		}
+		for i, own := range results {
+			if isWritten(own, results[0]) {
+				b.ExpectStored("wide", nil, fmt.Append(nil, "order ", i))
+			}
+		}
+		return errors.Join(results...)
+	}
+}
+
+// manyInFlight writes many batches to one partition without waiting for each.
+func manyInFlight(options ...kgo.Opt) producer {
+	return func(ctx context.Context, b *fencepost.Broker) error {
+		client, err := newClient(b, append(options, kgo.Dialer(b.Dial), kgo.ProducerBatchMaxBytes(512))...)
+		if err != nil {
+			return err
+		}
+		defer client.Close()
+		var records []*kgo.Record
+		for n := range 200 {
+			records = append(records, kgo.StringRecord(fmt.Sprint("order ", n)))
+		}
+		return client.ProduceSync(ctx, records...).FirstErr()
+	}
 }

@@ -3,9 +3,11 @@ package virtual
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/fault"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge"
 	"github.com/fencepostmq/fencepost/internal/verdict"
@@ -14,7 +16,13 @@ import (
 const (
 	adviceOnDial = "give each client b.Dial, as in kgo.Dialer(b.Dial), because the broker has no port"
 	notClosed    = "goroutines were left behind, probably those of a client that was never closed: call defer client.Close() in the function"
+
+	adviceOnHang    = "return an error that no retry cures, and give each request a timeout. If a call of the client never returns, look for a later version of it"
+	adviceOnKeeping = `if the function keeps a failed record for its next run, and consumers drop duplicates, fencepost.SweepSkip("fatal") accepts that`
 )
+
+// patience is the time after a fault from which an error counts as a deadline, and not as a missing retry.
+const patience = time.Second
 
 // A result is what has happened in a run. It is plain data, because a broker cannot be used outside its bubble.
 type result struct {
@@ -23,9 +31,10 @@ type result struct {
 	limit       time.Duration
 	leaked      bool // goroutines have outlived the run
 	connections int64
-	fired       int // how often the cell's rule has fired
+	returnedAt  time.Time
+	reaction    fault.Reaction // to the cell's rule
 	verdict     verdict.Report
-	promise     verdict.Promise
+	criteria    verdict.Criteria
 	profile     cell.Profile // only without faults
 }
 
@@ -73,26 +82,70 @@ func (r *result) ending() string {
 	return "the function returned no error"
 }
 
-// judge describes the outcome of a cell, and reports whether it breaks the cell.
-func (r *result) judge(c cell.Cell) (report string, breaks bool) {
-	end := judge.End{Hung: r.hung, Reached: r.fired > 0}
+// judge describes the outcome of a cell, and reports whether it breaks the cell. skipped has the patterns of SweepSkip.
+func (r *result) judge(c cell.Cell, skipped []string) (report string, breaks bool) {
+	end := judge.End{Hung: r.hung, Reached: r.hasFired()}
 	v := r.verdict
 	if r.err != nil {
 		end.Code = 1
 		v = verdict.AfterFailure(v)
 	}
-	outcome, breaks := judge.JudgeVerdict(c, end, &v, r.promise)
+	outcome, breaks := judge.JudgeVerdict(c, end, &v, r.criteria.Expect)
 	lines := []string{fmt.Sprintf("%s: with the fault %q, %s", outcome, c.Rule, r.ending())}
-	switch {
-	case outcome == cell.Hung: // the verdict would call the records in flight missing
-		lines = append(lines, "to do: return an error that no retry cures, and give each request a timeout")
-	case outcome != cell.ProgramFailed:
+	switch outcome {
+	case cell.Hung: // the verdict would call the records in flight missing
+		lines = append(lines, "to do: "+adviceOnHang)
+		breaks = true // also in a lenient cell: unlike in real time, a slow client cannot explain it
+	case cell.ProgramFailed:
+		if breaks {
+			var line string
+			line, breaks = r.judgeError(c)
+			lines = append(lines, line)
+		}
+	default:
 		lines = append(lines, strings.TrimSpace(v.String()))
-	case breaks:
-		lines = append(lines, "to do: "+judge.AdviceAfterFailure(c))
+	}
+	if cell.IsCombined(c) && judge.IsLoss(outcome, &v) {
+		breaks = !slices.ContainsFunc(skipped, func(pattern string) bool { return cell.MatchesFailedSend(c, pattern) })
+		if breaks {
+			lines = append(lines, adviceOnKeeping)
+		}
+	}
+	if r.reaction.Outlasted != nil {
+		u := judge.NotGivenUp(r.reaction.Outlasted)
+		lines = append(lines, fmt.Sprintf("not tried: %s: %s", u.What, u.Why))
 	}
 	if r.leaked && !r.hung { // a function that hangs has had no chance to close its client
 		lines, breaks = append(lines, notClosed), true
 	}
 	return strings.Join(lines, "\n"), breaks
+}
+
+func (r *result) hasFired() bool { return !r.reaction.FiredAt.IsZero() }
+
+// judgeError decides about an error after a fault that a retry cures.
+func (r *result) judgeError(c cell.Cell) (line string, breaks bool) {
+	excuse := r.excuseOfError()
+	if excuse == "" {
+		return "to do: " + judge.AdviceAfterFailure(c), true
+	}
+	if r.criteria.Strict {
+		return "to do: " + judge.AdviceAfterFailure(c) + "; without fencepost.Strict this error passes, because " + excuse, true
+	}
+	return "the error passes, because " + excuse + "; a record that has failed may be stored once, or not at all", false
+}
+
+// excuseOfError returns why the function was right to give up, or "" if it gave up at once.
+func (r *result) excuseOfError() string {
+	switch waited := r.returnedAt.Sub(r.reaction.FiredAt); {
+	case !r.hasFired():
+		return ""
+	case r.reaction.BeforeProduce: // the client could not start, so no record is in doubt
+		return "no record had been sent"
+	case r.reaction.SentAgain: // and has used up its retries
+		return "the client has sent the request again"
+	case waited >= patience: // for example, the deadline of a send has come before the client's request timeout
+		return fmt.Sprintf("the function has waited %s since the fault", waited.Round(time.Millisecond))
+	}
+	return ""
 }

@@ -27,6 +27,7 @@ type run struct {
 	options   []fencepost.Option
 	trial     *cell.Trial // nil without faults
 	expected  fencepost.Workload
+	skipped   []string // the patterns of SweepSkip
 	limit     time.Duration
 	realLimit time.Duration
 }
@@ -56,15 +57,17 @@ func (r run) record() (*result, error) {
 	if err := r.prepare(b); err != nil {
 		return nil, err
 	}
-	played := &result{limit: r.limit, promise: stage.InternalsOf(b).Criteria().Expect}
+	internals := stage.InternalsOf(b)
+	played := &result{limit: r.limit, criteria: internals.Criteria()}
 	played.hung, played.err = r.call(b)
+	played.returnedAt = time.Now()
 	b.Finish(context.Background())
 	_, played.connections = b.Connections()
 	if r.trial == nil {
 		played.profile = profileOf(b)
 	} else {
 		b.ExpectWorkload(r.expected)
-		if played.fired, err = b.Fired(r.trial.Rule); err != nil {
+		if played.reaction, err = internals.Reaction(r.trial.Rule); err != nil {
 			return nil, err
 		}
 	}

@@ -30,8 +30,10 @@ const (
 // produce must create its client, connect it with b.Dial, write the same records in every call, and close the client. Its context ends
 // after an hour of virtual time, or later if it sends many requests.
 //
-// A cell fails unless every record is written exactly once. An error from produce counts as a command's exit code does: it is right
-// after a fatal error, an outage or a fault at a commit, and wrong after a fault that a retry cures. It never excuses a duplicate.
+// A cell fails unless every record is written exactly once, or produce returns an error. An error is right after a fatal error, an outage
+// or a fault at a commit. After another fault it is right if the client has sent the request again, if a second has passed, or if no record
+// had been sent; the option [fencepost.Strict] rejects these three. An error never excuses a duplicate, or the loss of a record that
+// [fencepost.Broker.ExpectStored] has named. A function that does not return fails every cell.
 //
 // The options are those of [fencepost.Sweep]. SweepAll is implied, and the default of SweepDelay is a minute.
 func Sweep(t *testing.T, produce func(ctx context.Context, b *fencepost.Broker) error, options ...fencepost.SweepOption) {
@@ -52,16 +54,16 @@ func Sweep(t *testing.T, produce func(ctx context.Context, b *fencepost.Broker) 
 	}
 
 	workload := base.profile.Workload
-	trials := append(cell.EndedTrials(cell.EndedCells(workload, config.Delay)), base.profile.OnePartitionTrials()...)
+	trials := base.profile.TrialsOfEnded(config.Delay, cell.VirtualOutage)
 	trials = lists.Filter(trials, func(trial cell.Trial) bool { return config.Includes(trial.Cell) })
 	if len(trials) == 0 {
 		t.Fatal("fencepost: SweepOnly and SweepSkip leave no cell; see fencepost docs cells#select-and-allow-cells")
 	}
 
 	faulty := plain
-	faulty.expected = workload
-	// A cell may hit every Produce, and each then costs a timeout and a backoff.
-	faulty.limit += time.Duration(workload.Produces) * 2 * max(config.Delay, defaultDelay)
+	faulty.expected, faulty.skipped = workload, config.Skip
+	// A cell may hit every Produce, and each then costs a timeout and a backoff. Another may have a long outage.
+	faulty.limit += cell.VirtualOutage + time.Duration(workload.Produces)*2*max(config.Delay, defaultDelay)
 	for _, trial := range trials {
 		faulty.trial = &trial
 		t.Run(trial.Name(), func(t *testing.T) {
@@ -82,7 +84,7 @@ func testCell(t *testing.T, r run) error {
 		t.Error(err)
 		return err
 	}
-	if report, breaks := result.judge(r.trial.Cell); breaks {
+	if report, breaks := result.judge(r.trial.Cell, r.skipped); breaks {
 		t.Error(report)
 	} else {
 		t.Log(report)

@@ -13,22 +13,31 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
+var (
+	strict     = []fencepost.Option{fencepost.Strict()}
+	wide       = []fencepost.Option{fencepost.Topic("wide", 2)}
+	longOutage = []string{"long-outage"}
+)
+
 var sweeps = map[string]struct {
 	produce producer
 	broker  []fencepost.Option
 	only    []string
+	skip    []string
 	cell    string // for go test -run
 	passes  bool
 	want    []string // in the output
+	not     []string // in the output
 }{
 	"idempotent": {produce: threeOrders(sendOnce), passes: true, want: []string{
 		"produce/before/outage/first", `program failed: with the fault "error INVALID_RECORD before produce`, "3 retries recognized",
+		"not tried: a send that the client gives up", "kgo.RecordDeliveryTimeout",
 	}},
 	"transactional": {produce: threeOrders(sendInTransaction, kgo.TransactionalID("t")), passes: true, want: []string{"end_txn/after/delay/first"}},
 	"three brokers": {produce: threeOrders(sendOnce), broker: []fencepost.Option{fencepost.Brokers(3)}, passes: true, want: []string{"produce/after/lose/first"}},
 	"two partitions": {
 		produce: threeOrders(sendToTwoPartitions, kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.DefaultProduceTopic("wide")),
-		broker:  []fencepost.Option{fencepost.Topic("wide", 2)}, passes: true,
+		broker:  wide, passes: true,
 		want: []string{`exactly once: with the fault "error NOT_LEADER_OR_FOLLOWER before produce topic=wide partition=1`},
 	},
 	"one cell by its name": {produce: threeOrders(sendOnce), cell: "produce/after/drop/last", passes: true, want: []string{"1 response lost"}},
@@ -46,7 +55,63 @@ var sweeps = map[string]struct {
 	"resends after its deadline": {produce: threeOrders(resendAfterDeadline), want: []string{
 		`duplicated: with the fault "drop after produce`, "sent again with a new sequence number",
 	}},
-	"gives up at EOF": {produce: withoutRetryEOF, want: []string{"has reported the error", "kgo.AlwaysRetryEOF()"}},
+
+	"gives up at EOF": {produce: withoutRetryEOF, only: []string{"init_producer_id"}, passes: true, want: []string{"passes, because no record had been sent"}},
+	"gives up at EOF, strict": {
+		produce: withoutRetryEOF, broker: strict, want: []string{"has reported the error", "kgo.AlwaysRetryEOF()", "without fencepost.Strict this error passes"},
+	},
+	"a deadline":         {produce: threeOrders(withDeadline), passes: true, want: []string{"passes, because the function has waited", "stored once, or not at all"}},
+	"a deadline, strict": {produce: threeOrders(withDeadline), broker: strict, only: []string{"drop"}, want: []string{"let the client retry for longer"}},
+	"gives up at once": {
+		produce: threeOrders(sendOnce, kgo.RecordRetries(0), kgo.MetadataMinAge(10*time.Millisecond)), only: []string{"produce/before/retriable"},
+		want: []string{"let the client retry for longer"}, not: []string{"passes"},
+	},
+
+	"the client gives up": {
+		produce: threeOrders(sendOnce, givesUp), broker: strict, only: longOutage, passes: true,
+		want: []string{`program failed: with the fault "outage 10m0s after produce attempt=1 nth=2"`}, not: []string{"not tried"},
+	},
+	"a loop": {produce: threeOrders(inLoop(sendOnce), givesUp), only: longOutage, want: []string{
+		`duplicated: with the fault "outage 10m0s after`, `exactly once: with the fault "outage 10m0s before`, "leave retries to the client",
+	}},
+	"a loop around a deadline": {produce: threeOrders(inLoop(withDeadline)), only: longOutage, want: []string{`duplicated: with the fault "outage 10m0s after`}},
+	"a loop with new values":   {produce: threeOrders(inLoop(withTime), givesUp), only: longOutage, want: []string{`wrong count: with the fault "outage 10m0s after`}},
+	"a loop, at least once": {
+		produce: threeOrders(inLoop(sendOnce), givesUp), broker: []fencepost.Option{fencepost.Expect("at-least-once")}, passes: true, want: []string{"is at least once"},
+	},
+	"a loop around a transaction": {
+		produce: threeOrders(inLoop(abortAfterError), kgo.TransactionalID("t"), kgo.RecordRetries(3)), only: longOutage, passes: true,
+		want: []string{`exactly once: with the fault "outage 10m0s after`, "1 record aborted"},
+	},
+	"a loop, fatal skipped": {produce: threeOrders(inLoop(sendOnce), givesUp), only: longOutage, skip: []string{"fatal"}, want: []string{"duplicated: "}},
+	"a loop, outage skipped": {
+		produce: threeOrders(inLoop(sendOnce), givesUp), skip: []string{"outage"}, passes: true, want: []string{"produce/after/drop"}, not: longOutage,
+	},
+	"ignores a timeout": {produce: threeOrders(ignoreTimeout, givesUp), only: longOutage, want: []string{
+		`missing: with the fault "outage 10m0s before`, `fencepost.SweepSkip("fatal") accepts that`,
+	}},
+	"keeps what has failed": {
+		produce: threeOrders(ignoreError, givesUp), only: longOutage, skip: []string{"fatal"}, passes: true, want: []string{`missing: with the fault "outage 10m0s before`},
+	},
+	"hangs in a lenient cell": {produce: threeOrders(hangAfterError, givesUp), only: longOutage, want: []string{`hung: with the fault "outage 10m0s before`}},
+	"many in flight": {
+		produce: manyInFlight(), broker: []fencepost.Option{fencepost.Ordered()}, only: longOutage, passes: true,
+		want: []string{`exactly once: with the fault "outage 10m0s before`, `exactly once: with the fault "outage 10m0s after`, "not tried"},
+	},
+	"many in flight, and gives up": {produce: manyInFlight(givesUp), only: longOutage, passes: true, want: []string{"program failed: "}, not: []string{"not tried"}},
+	"hardly any backoff": {
+		produce: threeOrders(sendOnce, kgo.MetadataMinAge(10*time.Millisecond), kgo.RetryBackoffFn(func(int) time.Duration { return time.Millisecond })),
+		only:    []string{"produce/after/long-outage"}, passes: true, want: []string{"not tried: a send that the client gives up", "raise its backoff"},
+	},
+
+	"reports each record": {
+		produce: reportsAll(func(own, _ error) bool { return own == nil }), broker: wide, passes: true,
+		want: []string{`program failed: with the fault "error INVALID_RECORD before produce topic=wide partition=1`},
+	},
+	"reports all with the first": {
+		produce: reportsAll(func(_, ofFirst error) bool { return ofFirst == nil }), broker: wide, only: []string{"one-partition-fatal"},
+		want: []string{"falsely acknowledged: ", `value "order 1" is not stored, although the program has reported it as written`},
+	},
 
 	"without Dial":              {produce: withoutDial, want: []string{"no client has connected", "kgo.Dialer(b.Dial)"}},
 	"never closed":              {produce: closesIf(func(error) bool { return false }), want: []string{"even without faults", "never closed"}},
@@ -66,7 +131,7 @@ var sweeps = map[string]struct {
 func TestSweep(t *testing.T) {
 	const variable = "FENCEPOST_TEST_SWEEP"
 	if c, ok := sweeps[os.Getenv(variable)]; ok {
-		Sweep(t, c.produce, fencepost.SweepBroker(append(c.broker, fencepost.Topic("orders", 1))...), fencepost.SweepOnly(c.only...))
+		Sweep(t, c.produce, fencepost.SweepBroker(append(c.broker, fencepost.Topic("orders", 1))...), fencepost.SweepOnly(c.only...), fencepost.SweepSkip(c.skip...))
 		return
 	}
 	for name, c := range sweeps {
@@ -82,7 +147,7 @@ func TestSweep(t *testing.T) {
 					t.Errorf("the output lacks %q", want)
 				}
 			}
-			for _, unwanted := range []string{"panic", "fatal error:", "DATA RACE", "flush()", "of real time"} {
+			for _, unwanted := range append(c.not, "panic", "fatal error:", "DATA RACE", "flush()", "of real time") {
 				if strings.Contains(string(out), unwanted) {
 					t.Errorf("the output has %q", unwanted)
 				}
