@@ -21,6 +21,8 @@ def order_producer(bootstrap_servers, idempotent=True):
             "linger.ms": 0,
             # How long to wait for a response, one minute by default.
             "socket.timeout.ms": 2000,
+            # How long to retry before a record fails, five minutes by default.
+            "delivery.timeout.ms": 10000,
             # librdkafka waits up to ten seconds before it reconnects.
             "reconnect.backoff.max.ms": 100,
         }

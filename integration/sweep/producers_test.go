@@ -35,14 +35,14 @@ func sweep(t *testing.T, idempotent string) (code int, cells []sweepCell, keys m
 	t.Helper()
 	commandtest.Kcat(t)
 	dir := t.TempDir()
-	settings := append(commandtest.ConfluentFastRetries, "socket.timeout.ms=2000", "enable.idempotence="+idempotent)
+	settings := append(commandtest.ConfluentFastRetries, "socket.timeout.ms=2000", "delivery.timeout.ms=10000", "enable.idempotence="+idempotent)
 	writer := commandtest.Writer(t, "confluent-kafka", append([]string{fmt.Sprint(sweepRecords), "each"}, settings...)...)
 	args := []string{"sweep", "--output", "json", "--delay", "4s"}
 	if kafka := os.Getenv("FENCEPOST_GATEWAY"); kafka == "" {
 		args = append(args, "--parallel", "8")
 	} else {
 		args = append(args, "--parallel", "4", "--upstream-config", filepath.Join(kafka, "plaintext.properties"))
-		for _, fault := range []string{"disconnect", "drop", "retriable", "fatal", "delay", "outage"} {
+		for _, fault := range []string{"disconnect", "drop", "retriable", "fatal", "delay", "outage", "long-outage"} {
 			args = append(args, "--only", fault) // the cells of one broker
 		}
 	}
@@ -98,8 +98,8 @@ func TestSweepCommand(t *testing.T) {
 		broken     bool
 		cells      int
 	}{
-		{"true", false, 51},
-		{"false", true, 41},
+		{"true", false, 53},
+		{"false", true, 43},
 	} {
 		t.Run("idempotent="+c.idempotent, func(t *testing.T) {
 			if os.Getenv("FENCEPOST_GATEWAY") == "" { // a real cluster would be too slow for the client's timeout

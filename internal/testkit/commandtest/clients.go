@@ -51,12 +51,16 @@ var writerPrograms = map[string]writerProgram{
 	"kafkajs":         {"clients/node/stamp", []string{"node", "kafkajs.js"}, "NODE_PATH=@/clients/node/node_modules"},
 	"aiokafka":        {"python/stamp", []string{"@/python/bin/python3", "aiokafka_writer.py"}, ""},
 	"confluent-kafka": {"python/stamp", []string{"@/python/bin/python3", "confluent_writer.py"}, ""},
-	"Java":            {"clients/java/stamp", javaWriter, ""},
+	"Java":            {"clients/java/stamp", javaProgram("Writer.java"), ""},
+
+	// These take only one argument: what the program does when its client has given an order up.
+	"confluent-kafka that gives up": {"python/stamp", []string{"@/python/bin/python3", "confluent_giving_up.py"}, ""},
+	"Java that gives up":            {"clients/java/stamp", javaProgram("GivingUp.java"), ""},
 }
 
-// javaWriter ends before the JVM's optimizing compiler pays off.
-var javaWriter = []string{
-	"java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Dorg.slf4j.simpleLogger.defaultLogLevel=off", "-cp", "@/clients/java/jars/*", "Writer.java",
+// javaProgram returns the command line of a source file. It ends before the JVM's optimizing compiler pays off.
+func javaProgram(file string) []string {
+	return []string{"java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Dorg.slf4j.simpleLogger.defaultLogLevel=off", "-cp", "@/clients/java/jars/*", file}
 }
 
 // ConfluentFastRetries are settings of confluent-kafka without its pauses of up to ten

@@ -1,0 +1,57 @@
+package sweep_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
+	"github.com/fencepostmq/fencepost/internal/testkit/tier"
+)
+
+// TestLongOutage has the same four programs on two clients. The tests of the package virtual have those on franz-go.
+func TestLongOutage(t *testing.T) {
+	t.Parallel()
+	for client, needs := range map[string]tier.Tier{"confluent-kafka": tier.EndToEnd, "Java": tier.Full} {
+		for mode, c := range map[string]struct {
+			before, after cell.Outcome
+			advice        string // of the only bug; "" if the sweep passes
+		}{
+			"exits":   {cell.ProgramFailed, cell.ProgramFailed, ""},
+			"aborts":  {cell.ExactlyOnce, cell.ExactlyOnce, ""},
+			"resends": {cell.ExactlyOnce, "probably duplicated", "leave retries to the client, and return its error; or"},
+			"logs":    {"missing", "unconfirmed", "--allow long-outage=missing"},
+		} {
+			t.Run(client+" "+mode, func(t *testing.T) {
+				tier.Need(t, needs)
+				t.Parallel()
+				program := append([]string{"--"}, commandtest.Writer(t, client+" that gives up", mode)...)
+				r := sweepCommand(t, nil, []string{"--topic", "orders", "--only", "long-outage", "--strict"}, program)
+				var outcomes []cell.Outcome
+				for _, c := range r.Cells {
+					outcomes = append(outcomes, c.Outcome)
+				}
+				if want := []cell.Outcome{c.before, c.after}; !slices.Equal(outcomes, want) || hasUntried(r.NotTried, "gives up") {
+					t.Errorf("got %q, want %q; not tried: %v", outcomes, want, r.NotTried)
+				}
+				if c.advice == "" && r.Broken > 0 || c.advice != "" && (r.Broken != 1 || !strings.Contains(r.Findings[0].Advice, c.advice)) {
+					t.Errorf("%d cells break with %+v, want the advice %q", r.Broken, r.Findings, c.advice)
+				}
+			})
+		}
+	}
+}
+
+// TestLongOutageIsOutlasted has a client with its default limit of five minutes.
+func TestLongOutageIsOutlasted(t *testing.T) {
+	tier.Need(t, tier.Full)
+	t.Parallel()
+	program := append([]string{"--"}, commandtest.Writer(t, "confluent-kafka", "3", "each", "enable.idempotence=true")...)
+	r := sweepCommand(t, nil, []string{"--only", "long-outage", "--timeout", "30s"}, program)
+	wantCells(t, r, 2, cell.ExactlyOnce)
+	namesSetting := func(u cell.Untried) bool { return strings.Contains(u.Why, "delivery.timeout.ms") }
+	if !slices.ContainsFunc(r.NotTried, namesSetting) || !strings.HasPrefix(r.Cells[0].Rule, "outage 15s ") {
+		t.Errorf("the rule is %q, and not tried are %v", r.Cells[0].Rule, r.NotTried)
+	}
+}
