@@ -49,7 +49,6 @@ var deliveryLimits = []struct{ name, setting string }{
 	{"kafka-python", "delivery_timeout_ms=20000"},
 	{"kafkajs", "retry: { retries: 10, maxRetryTime: 100 }"},
 	{"platformatic", "retries: 10"},
-	{"aiokafka", "asyncio.wait_for(producer.send_and_wait(...), 10)"},
 }
 
 // DeliveryLimit returns the setting that limits how long a client retries, or "" if none is known.
