@@ -121,7 +121,11 @@ func TestSweepCommand(t *testing.T) {
 				if log == "duplicated" {
 					duplicated++
 				}
-				if lostAck := cell.Phase == "after" && cell.Fault != "fatal" && cell.API == "produce"; c.broken && lostAck && log != "duplicated" {
+				givesUp := cell.Fault == "fatal" || cell.Fault == "long-outage"
+				if cell.Fault == "long-outage" && cell.Outcome != "program failed" {
+					t.Errorf("%s: outcome %q, want the client's error", cell.Rule, cell.Outcome)
+				}
+				if lostAck := cell.Phase == "after" && !givesUp && cell.API == "produce"; c.broken && lostAck && log != "duplicated" {
 					t.Errorf("%s without idempotence: the log is %q", cell.Rule, log)
 				}
 			}
