@@ -16,9 +16,9 @@ import (
 const (
 	// adviceOnCommit is what to do if a client does not know whether a commit succeeded.
 	adviceOnCommit = "after a commit without a response, retry the commit itself, or find out whether it succeeded before you repeat the work"
-	// adviceOnResend has the choices of a program that sends a record again. No error of a client proves that the record is not stored,
+	// AdviceOnResend has the choices of a program that sends a record again. No error of a client proves that the record is not stored,
 	// because the response to an earlier attempt may be lost.
-	adviceOnResend = "leave retries to the client, and return its error; or send again with an id by which consumers drop duplicates, " +
+	AdviceOnResend = "leave retries to the client, and return its error; or send again with an id by which consumers drop duplicates, " +
 		"and use --expect at-least-once; or use a transaction, and abort it before you send again"
 	// adviceOnPartitions is what to do if a client chooses another partition when it sends a record again, as kafkajs does.
 	adviceOnPartitions = "give each record a key or a partition, so that a retry goes to the same partition"
@@ -210,7 +210,7 @@ func (a *attempt) again(first *attempt) (how, advice string) {
 			advice = "turn on idempotence, " + advice
 		}
 	}
-	return how, cmp.Or(advice, adviceOnResend)
+	return how, cmp.Or(advice, AdviceOnResend)
 }
 
 // committedByMistake reports whether the copy is committed although its client never asked for that.

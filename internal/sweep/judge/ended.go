@@ -172,6 +172,9 @@ func adviceFor(c cell.Cell, o cell.Outcome, v *verdict.Report, b *baseline.Basel
 		if slices.ContainsFunc(v.Topics, hasEqualRecords) {
 			return "some records are equal: name their unique part with --identity, such as --identity key, to see which were written twice"
 		}
+		if cell.IsCombined(c) {
+			return "the program has probably sent a failed record again, with a new id or time in it: " + verdict.AdviceOnResend
+		}
 		return "if the program writes for a fixed time, the number differs in each run: use --allow '*=wrong count'"
 	}
 	for _, t := range v.Topics {

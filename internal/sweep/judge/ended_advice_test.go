@@ -9,6 +9,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/spec"
 	"github.com/fencepostmq/fencepost/internal/verdict"
+	"github.com/fencepostmq/fencepost/internal/verdict/facts"
 )
 
 func TestAdviceForWrongCount(t *testing.T) {
@@ -17,6 +18,17 @@ func TestAdviceForWrongCount(t *testing.T) {
 		if got := adviceFor(cell.Cell{}, cell.OutcomeOfKind(verdict.WrongCount), &verdict.Report{Topics: []verdict.Topic{topic}}, nil); !strings.Contains(got, want) {
 			t.Errorf("with the doubt %s: got %q, want %s", doubt, got, want)
 		}
+	}
+}
+
+// The flag for a program whose number of records varies would hide a duplicate.
+func TestAdviceForSurplusInLongOutage(t *testing.T) {
+	report := verdict.NewReport(&verdict.Run{
+		Topics: []verdict.Observed{{Topic: facts.Topic{Name: "orders"}, Expected: new(uint64(3))}},
+		Log:    facts.Log{Visible: map[facts.Topic]int{{Name: "orders"}: 4}},
+	}, verdict.Query{Final: true})
+	if got := adviceFor(cell.Cell{Fault: cell.LongOutage}, outcomeWrongCount, &report, nil); !strings.Contains(got, "leave retries to the client") || strings.Contains(got, "--allow") {
+		t.Errorf("got %q, want the choices for a record that is sent again", got)
 	}
 }
 
