@@ -29,7 +29,7 @@ func (c *Config) nearMisses(hasRegistry bool) (warnings []string) {
 	known := []string{"brokers", "brokers.port"}
 	for _, server := range c.Servers {
 		name := server.Spec().Name
-		known = append(known, name, name+".host", name+".port", name+".database")
+		known = append(known, name, name+".host", name+".port", name+".database", name+".password")
 	}
 	if hasRegistry || slices.Contains(known, spec.RegistryVariable) {
 		known = append(known, "registry", spec.RegistryVariable)
@@ -67,7 +67,7 @@ func remedyFor(name string, known []string) string {
 		}
 	}
 	if server, _, _ := strings.Cut(name, "."); slices.Contains(known, server+".host") {
-		return fmt.Sprintf("a dependency has {%s}, {%[1]s.host}, {%[1]s.port} and {%[1]s.database}", server)
+		return fmt.Sprintf("a dependency has {%s}, {%[1]s.host}, {%[1]s.port}, {%[1]s.database} and {%[1]s.password}", server)
 	}
 	return ""
 }

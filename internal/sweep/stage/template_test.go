@@ -36,11 +36,11 @@ func TestTemplateStaysExecutable(t *testing.T) {
 func TestNearMisses(t *testing.T) {
 	c := &Config{
 		Managed: true, Servers: []*dependency.Server{dependency.Local("DB", nil)},
-		Members: []spec.Member{{Args: []string{"billing", "{broker}", "{brokers}", "{DB}", "{DB.port}"}}}, Env: []string{"USER={DB.user}"},
+		Members: []spec.Member{{Args: []string{"billing", "{broker}", "{brokers}", "{DB}", "{DB.port}", "{DB.password}"}}}, Env: []string{"USER={DB.user}"},
 		Templates: []spec.Template{{Text: "{DB.hots} {DB.hots} {registry} ${broker} ${DB.hots} /{post}/{id}/{db} {dir} {port:web} {other.host}"}},
 	}
 	want := []string{
-		"{DB.user} is not replaced: a dependency has {DB}, {DB.host}, {DB.port} and {DB.database}",
+		"{DB.user} is not replaced: a dependency has {DB}, {DB.host}, {DB.port}, {DB.database} and {DB.password}",
 		"{broker} is not replaced: did you mean {brokers}?",
 		"{DB.hots} is not replaced: did you mean {DB.host}?",
 		"{registry} is not replaced: it needs --registry or --schema",
