@@ -10,7 +10,6 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/lifecycle"
-	"github.com/fencepostmq/fencepost/internal/sweep/logs"
 	"github.com/fencepostmq/fencepost/internal/sweep/naming"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
@@ -268,7 +267,12 @@ var advice = []claim{
 	says(`write a dead letter`, not((*evidence).triesDeadLetter)),
 	says(`wait for the result of (the dead letter's write|each send)`, func(e *evidence) bool { return !e.has(e.isToSink, func(a trace.Act) bool { return a.NoAck }) }),
 	says(`the program logged that a topic does not exist`, func(e *evidence) bool {
-		return slices.ContainsFunc(e.Log.Entries, func(l logs.Entry) bool { return strings.Contains(strings.ToLower(l.Text), "unknown") })
+		for _, entry := range e.Log.Entries {
+			if strings.Contains(strings.ToLower(entry.Text), "unknown") {
+				return true
+			}
+		}
+		return false
 	}),
 	says(`wait for the result of the dead letter's write`, func(e *evidence) bool { return len(actsOf(e.Recording, e.isToSink, hasFailed)) <= 1 }),
 	says(`repeats the dead letter's write`, func(e *evidence) bool { return len(actsOf(e.Recording, e.isToSink, hasFailed)) > 1 }),

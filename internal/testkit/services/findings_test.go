@@ -127,3 +127,14 @@ func TestRepeatAtAnotherCall(t *testing.T) {
 		t.Errorf("the error is %q", r.Error)
 	}
 }
+
+func TestRepeatWithoutItsCell(t *testing.T) {
+	const again = "if a fix has removed the cell, sweep again without --only"
+	if r := sweepDesign(t, plain(design{Key: true}), only("produce/before/fatal/first")); !strings.Contains(r.Error, again) {
+		t.Errorf("the error is %q", r.Error)
+	}
+	r := sweepDesign(t, plain(design{Key: true}), only("produce/before/fatal/first", "garbage"))
+	if report := r.String(); !r.Passed() || !strings.Contains(report, "1 untested part") || !strings.Contains(report, again) {
+		t.Errorf("beside a cell that is left:\n%s", report)
+	}
+}

@@ -1,0 +1,36 @@
+package sweep_test
+
+import (
+	"testing"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/logs"
+	"github.com/fencepostmq/fencepost/internal/sweep/recording"
+	"github.com/fencepostmq/fencepost/internal/sweep/spec"
+)
+
+// logsAtEnd adds an entry to the program's log, after the fault.
+func logsAtEnd(entry string) change {
+	return func(_ *spec.Spec, r *recording.Recording) {
+		r.Log.Entries = append(r.Log.Entries, logs.Entry{Seconds: r.Seconds, Text: entry})
+	}
+}
+
+// The saved service has given a record up in an outage.
+func TestAdviceAfterOutage(t *testing.T) {
+	checkDecisions(t, recordedSweep{design: "sql-patient", bug: "gives-up", schema: billing}, map[string]decisionCase{
+		"what is temporary":          {nil, cell.Lost, true, "Retry what is temporary"},
+		"what can never work":        {nil, cell.Lost, true, "Set aside what can never work"},
+		"a shutdown":                 {nil, cell.Lost, true, "On a shutdown, leave the retries without a commit"},
+		"a missing topic in the log": {[]change{logsAtEnd("dead letter: [3] Unknown Topic Or Partition")}, cell.Lost, true, "add --topic NAME"},
+		"another error in the log":   {[]change{logsAtEnd("unknown customer")}, cell.Lost, true, "to do: an outage outlasts"},
+	})
+}
+
+// The saved service has stored the dead letter at its second attempt.
+func TestDecisionsOfDeadLetter(t *testing.T) {
+	checkDecisions(t, recordedSweep{design: "dead-letters", effects: true}, map[string]decisionCase{
+		"it goes on":    {nil, cell.ExactlyOnce, false, ""},
+		"it then stops": {[]change{ends(recording.Stuck)}, cell.Blocked, false, "has not come to the end of its input"},
+	})
+}
