@@ -203,3 +203,35 @@ func manyInFlight(options ...kgo.Opt) producer {
 		return client.ProduceSync(ctx, records...).FirstErr()
 	}
 }
+
+// resendsAs calls a sender again after a temporary error, with another record.
+func resendsAs(second func(order string) *kgo.Record) sender {
+	return func(ctx context.Context, client *kgo.Client, order string) error {
+		if err := sendOnce(ctx, client, order); !isTemporary(err) {
+			return err
+		}
+		return client.ProduceSync(ctx, second(order)).FirstErr()
+	}
+}
+
+func secondAttempt(order string) *kgo.Record { return kgo.StringRecord(order + ", attempt 2") }
+
+func deadLetter(order string) *kgo.Record { return &kgo.Record{Topic: "wide", Value: []byte(order)} }
+
+// heartbeats sends equal records without waiting for each, and returns their errors.
+func heartbeats(ctx context.Context, b *fencepost.Broker) error {
+	client, err := newClient(b, kgo.Dialer(b.Dial), kgo.AlwaysRetryEOF(), givesUp)
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+	results := make([]error, 8)
+	for i := range results {
+		client.Produce(ctx, kgo.StringRecord("alive"), func(_ *kgo.Record, err error) { results[i] = err })
+		<-time.After(35 * time.Second)
+	}
+	if err := client.Flush(ctx); err != nil {
+		return err
+	}
+	return errors.Join(results...)
+}

@@ -90,6 +90,12 @@ var sweeps = map[string]struct {
 	"ignores a timeout": {produce: threeOrders(ignoreTimeout, givesUp), only: longOutage, want: []string{
 		`missing: with the fault "outage 10m0s before`, `fencepost.SweepSkip("fatal") accepts that`,
 	}},
+	"a second attempt that differs": {
+		produce: threeOrders(resendsAs(secondAttempt), givesUp), broker: []fencepost.Option{fencepost.Expect("at-least-once")}, only: longOutage, passes: true,
+		want: []string{`undecided: with the fault "outage 10m0s before`},
+	},
+	"a dead letter": {produce: threeOrders(resendsAs(deadLetter), givesUp), broker: wide, only: longOutage, passes: true, want: []string{`undecided: with the fault "outage 10m0s before`}},
+	"equal records": {produce: heartbeats, only: longOutage, passes: true, want: []string{`program failed: with the fault "outage 10m0s after`}},
 	"keeps what has failed": {
 		produce: threeOrders(ignoreError, givesUp), only: longOutage, skip: []string{"fatal"}, passes: true, want: []string{`missing: with the fault "outage 10m0s before`},
 	},

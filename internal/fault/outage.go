@@ -138,9 +138,8 @@ func (o *outage) rejects(p *leaderless, b sentBatch, req *wire.Request) bool {
 		}
 		p.retries++
 		clear(p.behind)
-	case p.repeatsRecord(&b): // the program has sent the record again, with another sequence, epoch or producer id
-		p.isOver = true
 	case !b.hasProducerOf(&p.first): // the client has begun a new epoch, or the program has a second producer
+		p.isOver = p.isOver || p.repeatsRecord(&b)
 		return false
 	case p.behind[b.batchID]: // a client retries in order, so it has given the first batch up, and has kept its epoch
 		p.isOver = true

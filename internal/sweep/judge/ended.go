@@ -41,10 +41,10 @@ func JudgeVerdict(c cell.Cell, end End, v *verdict.Report, promise verdict.Promi
 	}
 	o = outcomeOfFailure(c, end, v, promise)
 	if cell.IsCombined(c) && !end.failed() {
-		if damage := damageDespiteSuccess(v, promise); damage != cell.ExactlyOnce {
-			return damage, true
-		}
-		return o, false
+		return judgeSuccess(o, v, promise)
+	}
+	if cell.IsCombined(c) && o == outcomeProbably && !hasKind(v, verdict.CommittedTwice) && hasRoomForAll(v) {
+		return cell.ProgramFailed, false
 	}
 	if cell.IsLenient(c) && slices.Contains(harmlessOutcomes, o) {
 		if !end.failed() && hasKind(v, verdict.Reordered) { // an unconfirmed send must not hide a wrong order
@@ -165,6 +165,9 @@ func adviceFor(c cell.Cell, o cell.Outcome, v *verdict.Report, b *baseline.Basel
 			return AdviceAfterFailure(c)
 		}
 		return AdviceAfterFailure(c) + "; if the program may give up, as at a deadline, use --allow '*=program failed'"
+	case cell.Undecided:
+		return "a record is not stored as it was sent, but another may stand for it. If that is a second attempt with another header or field, " +
+			"name the part that stays with --identity, such as --identity key"
 	case outcomeWrongCount:
 		if cell.IsCombined(c) && IsLoss(o, v) {
 			return "" // the program has stopped at the failed send, see explainCombined

@@ -21,6 +21,36 @@ var (
 	outcomeProbably    = cell.OutcomeOfKind(verdict.ProbablyDuplicated)
 )
 
+// judgeSuccess judges a program that has reported a success, although its verdict has not passed. o is the worst outcome of that verdict.
+func judgeSuccess(o cell.Outcome, v *verdict.Report, promise verdict.Promise) (_ cell.Outcome, breaks bool) {
+	switch damage := damageDespiteSuccess(v, promise); {
+	case damage == cell.ExactlyOnce:
+		return o, false
+	case damage != outcomeMissing || !mayHaveReplaced(v):
+		return damage, true
+	case slices.ContainsFunc(v.Topics, verdict.HasSurplus):
+		return outcomeWrongCount, true
+	}
+	return cell.Undecided, false
+}
+
+// mayHaveReplaced reports whether the program may have stored another record for each that is missing.
+func mayHaveReplaced(v *verdict.Report) bool {
+	if slices.ContainsFunc(v.Topics, isUncounted) {
+		return len(v.Topics) > 1 // no topic is counted if one is new, such as a topic of dead letters
+	}
+	// For example, a second attempt has a header with its number.
+	return !slices.ContainsFunc(v.Topics, verdict.LacksRecords)
+}
+
+// hasRoomForAll reports whether no topic has more records than without faults. Equal records then need not be copies.
+// For example, the send of a heartbeat fails although it is stored, and the next heartbeat looks like its repeat.
+func hasRoomForAll(v *verdict.Report) bool {
+	return !slices.ContainsFunc(v.Topics, isUncounted) && !slices.ContainsFunc(v.Topics, verdict.HasSurplus)
+}
+
+func isUncounted(t verdict.Topic) bool { return t.Expected == nil }
+
 // damageDespiteSuccess returns what is wrong with the records of a program that has reported a success, or ExactlyOnce. A duplicate comes before
 // a loss, because users allow the loss if their program keeps the record.
 func damageDespiteSuccess(v *verdict.Report, promise verdict.Promise) cell.Outcome {

@@ -65,9 +65,9 @@ func TestExcusesOfCombinedCells(t *testing.T) {
 		"too few, with the flag of the advice":    {run: stopsEarly, allow: "long-outage=missing"},
 		"too few, as allowed after a fatal error": {run: stopsEarly, allow: "produce/after/fatal=unconfirmed"},
 		"too few, and a known loss":               {run: stopsEarly, known: "missing"},
-		"one partition":                           {run: endedRun(partialFatal, verdict.Missing), breaks: true},
-		"one partition, allowed as fatal":         {run: endedRun(partialFatal, verdict.Missing), allow: "fatal=missing"},
-		"one partition, allowed as that":          {run: endedRun(partialFatal, verdict.Missing), allow: "one-partition"},
+		"one partition":                           {run: endedRun(partialFatal, verdict.Missing, verdict.WrongCount), breaks: true},
+		"one partition, allowed as fatal":         {run: endedRun(partialFatal, verdict.Missing, verdict.WrongCount), allow: "fatal=missing"},
+		"one partition, allowed as that":          {run: endedRun(partialFatal, verdict.Missing, verdict.WrongCount), allow: "one-partition"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			excused := result.Excuses{Skipped: strings.Fields(c.skip), Known: []result.Bug{{Outcome: c.known, Class: cell.ClassFailure}}}
