@@ -30,7 +30,8 @@ func TestAdviceAfterOutage(t *testing.T) {
 // The saved service has stored the dead letter at its second attempt.
 func TestDecisionsOfDeadLetter(t *testing.T) {
 	checkDecisions(t, recordedSweep{design: "dead-letters", effects: true}, map[string]decisionCase{
-		"it goes on":    {nil, cell.ExactlyOnce, false, ""},
-		"it then stops": {[]change{ends(recording.Stuck)}, cell.Blocked, false, "has not come to the end of its input"},
+		"it goes on":       {nil, cell.ExactlyOnce, false, ""},
+		"it keeps failing": {[]change{ends(recording.Stuck), commitsUpTo(1), drops("orders.DLT", "bad-value-2")}, cell.Blocked, false, "exit or create a new one"},
+		"it then stops":    {[]change{ends(recording.Stuck)}, cell.Blocked, false, "has not come to the end of its input"},
 	})
 }

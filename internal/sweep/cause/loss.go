@@ -355,7 +355,7 @@ func (e *Evidence) commitsAtExit() bool {
 func (e *Evidence) wentOn() *Cause {
 	c := &Cause{
 		Text: e.Missing() + ", and committed after a write had failed", Mistake: CommitsPastFailure, Reach: InTopics, Mark: "after the failure",
-		Advice: "wait for the result of each send and do not commit past a failure",
+		Advice: "wait for the result of each send and do not commit past a failure. The producer retries a send by itself, so raise its limit in place of a loop around it",
 	}
 	if slices.ContainsFunc(e.Rec.Acts, func(a trace.Act) bool { return a.Kind == trace.Committed && a.Txn == trace.Aborts }) {
 		c.Advice = "the program aborts the transaction, but reads on: after an aborted transaction, seek back to the committed offsets"

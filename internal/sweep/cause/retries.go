@@ -62,11 +62,11 @@ func missingTopic(r *recording.Recording, b *baseline.Baseline, failed, committe
 	})
 	if i >= 0 {
 		topic := naming.PlainName(r.Trace.Errors[i].Topic, r.Name)
-		return "the program asked for the topic " + phrase.Quote(topic) + ", which does not exist: if it does in production, add --topic " + text.ShellWord(topic)
+		return "the program asked for the topic " + phrase.Quote(topic) + ", which does not exist: create it in production, and add --topic " + text.ShellWord(topic)
 	}
 	// The Writer of kafka-go looks a topic up in its list of all topics, so no request names it.
 	if r.Log.HasNew(&b.UsualLog, failed, unknownTopic().MatchString) {
-		return "the program logged that a topic does not exist, probably that of its dead letters: if it does in production, add --topic NAME"
+		return "the program logged that a topic does not exist, probably that of its dead letters: create it in production, and add --topic NAME"
 	}
 	return ""
 }

@@ -67,7 +67,7 @@ func TestFailedRemedy(t *testing.T) {
 		fact, _, _ := strings.Cut(strings.TrimPrefix(e.adviceForFailedRemedy(), "after the fault, "), ". ")
 		return fact
 	}
-	const missing = `the program asked for the topic "dlq", which does not exist: if it does in production, add --topic dlq`
+	const missing = `the program asked for the topic "dlq", which does not exist: create it in production, and add --topic dlq`
 	check(t, fact, cases[string]{
 		"a missing topic":            {[]edit{takes(first), asksAt(2, true)}, missing},
 		"a topic that is created":    {[]edit{takes(first), asksAt(2, false)}, ""},

@@ -119,7 +119,10 @@ func judgeDeadLetter(r *recording.Recording, b *baseline.Baseline) []judge.Probl
 	case !isCommitted && r.Ending == recording.Completed:
 		return nil // the next start reads the record again
 	case !isCommitted:
-		return []judge.Problem{{Outcome: cell.Blocked, Text: subject + "not committed after the write of its dead letter had failed"}}
+		return []judge.Problem{{
+			Outcome: cell.Blocked, Text: subject + "not committed after the write of its dead letter had failed once",
+			Advice: "if the producer fails every send after such an error, exit or create a new one. The program may also only wait longer than the sweep, so no --forbid applies",
+		}}
 	case b.Profile.HasSilentGroup:
 		return []judge.Problem{{Outcome: cell.Undecided, Sink: phrase.UserName(d.Sink), Text: subject + phrase.MissingIn(d.Sink) + ", " + judge.SilentGroup.Why, Advice: judge.SilentGroup.Advice}}
 	}

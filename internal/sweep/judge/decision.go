@@ -70,9 +70,8 @@ func Decide(r *recording.Recording, b *baseline.Baseline, rules *Rules) *Decisio
 	for i := range decision.Problems {
 		p := &decision.Problems[i]
 		p.Evidence = phrase.JoinClauses(p.Evidence, shorterInput(r, b))
-		p.LeadsToRetry = p.LeadsToRetry || p.Mistake.CallsForRetry()
-		if p.LeadsToRetry {
-			p.Advice = cause.WithFailureRule(p.Advice)
+		if b.Program.KeepsRunning() {
+			p.completeAdvice()
 		}
 		p.fitFlags(b.Spec)
 		if r.SharedKey != nil && p.Sink == r.SharedKey.Pattern {

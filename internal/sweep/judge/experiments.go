@@ -29,6 +29,8 @@ func (p *Problem) setCause(why *cause.Cause) {
 		p.Text = records + ": " + why.Text
 	}
 	p.Cause, p.Advice, p.Mistake, p.Reach, p.Process = why.Text, why.Advice, why.Mistake, why.Reach, why.Process
+	p.LeadsToRetry = why.Retries
+	p.completeAdvice()
 }
 
 // ExplainAlone takes the story and the cause of a problem from a run in which one record has met the same fault alone. control has the same

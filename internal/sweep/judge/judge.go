@@ -67,6 +67,11 @@ func judgeByRules(decision *Decision, r *recording.Recording, b *baseline.Baseli
 	if len(decision.Problems) == 0 && r.Ending != recording.Completed {
 		decision.Problems = []Problem{{Outcome: cell.Blocked, Text: "the program has not come to the end of its input: " + r.Detail}}
 	}
+	for _, p := range decision.Problems {
+		if p.Outcome == cell.Blocked && p.Advice != "" { // it is no finding, so nothing else would show its advice
+			decision.Note = p.Text + "; to do: " + p.Advice
+		}
+	}
 	if rules.Notes != nil {
 		decision.Notes = append(decision.Notes, rules.Notes(r, b)...)
 	}

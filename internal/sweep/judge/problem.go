@@ -78,6 +78,14 @@ func (p *Problem) Lines(report string) string {
 	return strings.Join(lines, "\n")
 }
 
+// completeAdvice adds the rule for failures to a consumer's advice, if that leads to a retry or an exit.
+func (p *Problem) completeAdvice() {
+	p.LeadsToRetry = p.LeadsToRetry || p.Mistake.CallsForRetry()
+	if p.LeadsToRetry {
+		p.Advice = cause.WithFailureRule(p.Advice)
+	}
+}
+
 // fitFlags keeps a problem from telling the user to use a flag that the command already has.
 func (p *Problem) fitFlags(s *spec.Spec) {
 	var pairs []string

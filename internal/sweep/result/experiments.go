@@ -104,6 +104,7 @@ func (s *Shrink) Explain(r, control *recording.Recording, b *baseline.Baseline) 
 	for _, m := range s.finding.members {
 		if m.Problem != p && m.Mistake == before && before != "" {
 			m.Mistake, m.Advice, m.Process, m.Reach = p.Mistake, p.Advice, p.Process, cause.AtThisFault
+			m.LeadsToRetry = p.LeadsToRetry
 		}
 		m.cell.rewriteReport()
 	}
