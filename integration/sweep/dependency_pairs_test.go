@@ -162,7 +162,7 @@ func testDependencyPairs(t *testing.T, server sqlServer) {
 			}
 			others := map[cell.Outcome][]string{cell.Blocked: badRecords}
 			if c.design == "sql-outbox" { // its relay may send an invoice again, and dies with the process at a bad record
-				others[cell.Duplicated], others[cell.Undecided] = []string{"kill", "sigterm", "pause", "handover", "cut", "mid-poll", "outage", "overtaken", "ahead", "alone"}, badRecords
+				others[cell.Duplicated], others[cell.Undecided] = []string{"kill", "sigterm", "pause", "handover", "cut", "mid-poll", "outage", "sigterm-in-outage", "overtaken", "ahead", "alone"}, badRecords
 			}
 			wantPass(t, sweepCommand(t, nil, flags, service(t, c.design, "")), others)
 		})

@@ -5,6 +5,7 @@ package sweep_test
 import (
 	"encoding/json"
 	"fmt"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -197,6 +198,9 @@ func TestRightServices(t *testing.T) {
 		return flags
 	}
 	blocked := map[string]cell.Outcome{"input/before/tombstone/first": cell.Blocked, "input/before/garbage/first": cell.Blocked}
+	const resent = "input/after/resent/first" // neither a transaction nor a sum recognizes a copy at a new offset
+	blockedAndResent := map[string]cell.Outcome{resent: cell.Duplicated}
+	maps.Copy(blockedAndResent, blocked)
 	for _, c := range []struct {
 		name, design string
 		flags        []string
@@ -206,10 +210,10 @@ func TestRightServices(t *testing.T) {
 		{"an idempotent effect", "ledger", append(only("*", "aborted"), disturb...), 17, blocked},
 		{"a position in a file", "position", nil, 7, blocked},
 		{"a buffer", "buffer", only("rebalance", "sigterm"), 2, nil},
-		{"transactions", "txn", []string{"--topic", "orders:3"}, 27, blocked},
+		{"transactions", "txn", []string{"--topic", "orders:3"}, 28, blockedAndResent},
 		{"a share group", "queue", nil, 11, blocked},
-		{"an aggregate", "totals", nil, 10, nil},
-		{"idempotence and a dead letter topic", "guarded", append(only("fatal", "outage", "disconnect", "crash", "move"), threeBrokers...), 7,
+		{"an aggregate", "totals", nil, 10, map[string]cell.Outcome{resent: cell.Duplicated}},
+		{"idempotence and a dead letter topic", "guarded", append(only("fatal", "outage", "disconnect", "crash", "move"), threeBrokers...), 8,
 			map[string]cell.Outcome{"produce/before/fatal/first": cell.Moved}},
 		{"at least once", "relay", append(only("produce/*/kill/first", "produce/after/kill/last"), "--expect", "at-least-once"), 3,
 			map[string]cell.Outcome{"produce/after/kill/first": cell.Duplicated, "produce/after/kill/last": cell.Duplicated}},

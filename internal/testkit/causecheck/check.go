@@ -67,8 +67,10 @@ func (s *Sweep) checkProblem(report *Report, r *result.Result, c *result.CellRes
 		}
 	}
 	checkAll(ofCause, p.Cause)
-	because := strings.Replace(p.Because, faults.MomentOf(c.Cell, c.Call)+ofCell.AddedFault(), "", 1) // the moment only describes the cell
-	if p.Outcome == cell.WrongValue {                                                                 // it has the blamed record's cause
+	// The moment only describes the cell. A cause from a run with one record alone has it without the kill after the grace time.
+	moment := faults.MomentOf(c.Cell, c.Call)
+	because := strings.NewReplacer(moment+ofCell.AddedFault(), "", moment, "").Replace(p.Because)
+	if p.Outcome == cell.WrongValue { // it has the blamed record's cause
 		checkAll(ofCause, because)
 	} else {
 		checkAll(ofCell, because)

@@ -186,6 +186,7 @@ func (l *ledger) mistakeIn(c *result.CellResult) mistake {
 		return undecided
 	case len(l.Lost)+len(l.Half) > 0:
 		return missedLoss
+	case c.Fault == cell.SigtermInOutage && c.Outcome == cell.Duplicated: // the cell names the duplicate, and only a loss may break it
 	case len(l.Doubled) > 0:
 		return missedRepeat
 	case len(l.Wrong) > 0:
