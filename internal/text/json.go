@@ -9,7 +9,7 @@ import (
 	"unicode/utf8"
 )
 
-// JSONError returns the first mistake in s[start:], which should be one JSON value, or nil if there is none. Lines count from the beginning of s.
+// JSONError checks that s[start:] is one JSON value. It returns the first mistake, or nil. The line number counts from the beginning of s.
 //
 // Do not take the place of a mistake from a json.Decoder that has read something before: its offsets differ between versions of Go.
 func JSONError(s string, start int) *Error {

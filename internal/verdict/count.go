@@ -40,12 +40,16 @@ func (t *Topic) explainsShortage(lacking int) bool {
 
 // LacksRecords reports whether a topic has fewer records than expected. At least once, duplicates do not count.
 func LacksRecords(t Topic) bool {
-	return t.Totals[WrongCount] > 0 && t.Expected != nil && (t.committed < *t.Expected || t.hidden() > 0)
+	return t.hasWrongCount() && (t.committed < *t.Expected || t.hidden() > 0)
 }
 
 // HasSurplus reports whether a topic has more records than expected, and its promise does not allow that.
 func HasSurplus(t Topic) bool {
-	return t.Totals[WrongCount] > 0 && t.Expected != nil && t.committed > *t.Expected && t.promise != PromiseAtLeastOnce
+	return t.hasWrongCount() && t.committed > *t.Expected && t.promise != PromiseAtLeastOnce
+}
+
+func (t *Topic) hasWrongCount() bool {
+	return t.Totals[WrongCount] > 0 && t.Expected != nil
 }
 
 // AfterFailure returns the report for a program that has ended with an error. That explains too few records, but not too many.

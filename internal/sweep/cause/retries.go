@@ -14,8 +14,9 @@ import (
 
 // This file has the advice for a consumer whose work on a record has failed.
 
-// failureRule is given only as a whole. A program that retries every error stops for ever at one bad record, and one that leaves its retries
-// at a shutdown may commit the record on its way out. Its words also fit a program that has dead letters already.
+// failureRule is the advice for a failed record. Never give only a part of it.
+// A program that retries every error stops for ever at one bad record. A program that leaves its retries at a shutdown may commit the record.
+// The rule does not say "write a dead letter", because the program may do that already.
 const failureRule = "Retry what is temporary, such as a lost connection, with a backoff and without a limit, or exit. " +
 	"Set aside what can never work, such as a record that is empty, unreadable or rejected as invalid, and commit it once it is stored as a dead letter. " +
 	"On a shutdown, leave the retries without a commit. See fencepost docs bugs#a-handler-for-failures"

@@ -12,6 +12,7 @@ const (
 	unknownCommitTried = "a commit that works and seems to fail"
 )
 
+// unknownError is what Kafka returns after an unexpected exception.
 const unknownError cell.Action = "error UNKNOWN_SERVER_ERROR"
 
 var (

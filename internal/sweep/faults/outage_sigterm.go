@@ -43,7 +43,8 @@ func causeAtShutdown(e *cause.Evidence) *cause.Cause {
 		return nil
 	}
 	precedesCommit := func(a trace.Act) bool {
-		return a.Kind == trace.Stopped && a.Fault != "" && a.Life == e.Commit.Life && a.Seconds <= e.Commit.Seconds
+		isSigtermOfCell := a.Kind == trace.Stopped && a.Fault != ""
+		return isSigtermOfCell && a.Life == e.Commit.Life && a.Seconds <= e.Commit.Seconds
 	}
 	if !slices.ContainsFunc(e.Rec.Acts, precedesCommit) {
 		return nil // the program had given the record up before

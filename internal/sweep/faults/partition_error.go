@@ -17,7 +17,7 @@ const partitionErrorTried = "a Fetch that fails in one partition"
 
 // readError is what Kafka returns for one partition of a Fetch after an unexpected exception while it reads that log.
 // A retriable error would show nothing, because clients do not pass it on to the program.
-const readError cell.Action = "error UNKNOWN_SERVER_ERROR"
+const readError = unknownError
 
 // partitionErrorFault returns an error for one partition of a Fetch, and records for the others.
 var partitionErrorFault = &Fault{

@@ -43,7 +43,7 @@ func JudgeVerdict(c cell.Cell, end End, v *verdict.Report, promise verdict.Promi
 	if cell.IsCombined(c) && !end.failed() {
 		return judgeSuccess(o, v, promise)
 	}
-	if cell.IsCombined(c) && o == outcomeProbably && !hasKind(v, verdict.CommittedTwice) && hasRoomForAll(v) {
+	if cell.IsCombined(c) && mayOnlyLookRepeated(o, v) {
 		return cell.ProgramFailed, false
 	}
 	if cell.IsLenient(c) && slices.Contains(harmlessOutcomes, o) {

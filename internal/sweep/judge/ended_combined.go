@@ -43,10 +43,16 @@ func mayHaveReplaced(v *verdict.Report) bool {
 	return !slices.ContainsFunc(v.Topics, verdict.LacksRecords)
 }
 
-// hasRoomForAll reports whether no topic has more records than without faults. Equal records then need not be copies.
+// mayOnlyLookRepeated reports whether the only damage is equal records that need not be copies.
 // For example, the send of a heartbeat fails although it is stored, and the next heartbeat looks like its repeat.
-func hasRoomForAll(v *verdict.Report) bool {
-	return !slices.ContainsFunc(v.Topics, isUncounted) && !slices.ContainsFunc(v.Topics, verdict.HasSurplus)
+func mayOnlyLookRepeated(o cell.Outcome, v *verdict.Report) bool {
+	if o != outcomeProbably || hasKind(v, verdict.CommittedTwice) {
+		return false
+	}
+	if slices.ContainsFunc(v.Topics, isUncounted) {
+		return false // only the number of records can rule a copy out
+	}
+	return !slices.ContainsFunc(v.Topics, verdict.HasSurplus)
 }
 
 func isUncounted(t verdict.Topic) bool { return t.Expected == nil }

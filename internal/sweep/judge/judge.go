@@ -104,7 +104,8 @@ func compareOutputs(decision *Decision, r *recording.Recording, b *baseline.Base
 	if hasFinalAmounts && mayLeaveAmountsOut {
 		decision.Notes = append(decision.Notes, unjudgedNotes(r, b, short.Findings)...)
 	}
-	if hasFinalAmounts && rules.Goal == pace.PastBadRecord && !usuallyLeavesBatch && len(differences.findings) == 0 {
+	hasPassedBadRecord := hasFinalAmounts && rules.Goal == pace.PastBadRecord
+	if hasPassedBadRecord && !usuallyLeavesBatch && len(differences.findings) == 0 {
 		differences.doubts = append(differences.doubts, doubtsAfterBadRecord(short)...)
 	}
 	differences.outputs, differences.isWhole = short.Outputs, hasFinalAmounts && !mayLeaveAmountsOut

@@ -79,11 +79,16 @@ func FindingsOf(cells []CellResult) []Finding {
 	return all
 }
 
+// isWarning reports whether a problem is a finding even if it breaks nothing.
+func isWarning(p *judge.Problem) bool {
+	return p.Warns || p.Outcome == cell.Stalled || p.Outcome == cell.Undecided
+}
+
 // sightingsOf returns the problems that are best at explaining their finding first. Among equals, that is the one which can be repeated most reliably.
 func sightingsOf(cells []CellResult) (all []cellProblem) {
 	for i := range cells {
 		for j := range cells[i].Problems {
-			if p := &cells[i].Problems[j]; p.Breaks || p.Warns || p.IsBug() || p.Outcome == cell.Stalled || p.Outcome == cell.Undecided {
+			if p := &cells[i].Problems[j]; p.Breaks || p.IsBug() || isWarning(p) {
 				all = append(all, cellProblem{Problem: p, cell: &cells[i]})
 			}
 		}
