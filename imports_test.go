@@ -12,7 +12,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
 )
 
 const module = "github.com/fencepostmq/fencepost"
@@ -151,23 +151,23 @@ var allowedImports = map[string][]string{
 	"integration/frameworks/share":      nil,
 	"integration/frameworks/configured": nil,
 
-	"bench":                        {"internal/testkit/kafkatest", "internal/producer", "internal/recordbatch"},
+	"bench":                        {"internal/testkit/fixture", "internal/producer", "internal/recordbatch"},
 	"docs":                         nil,
 	"docs/picture":                 nil,
 	"integration":                  {"", anyInternal},
 	"integration/api":              nil,
 	"integration/command":          nil,
 	"integration/sweep":            nil,
-	"integration/service":          {"internal/testkit/kafkatest"},
+	"integration/service":          {"internal/testkit/fixture"},
 	"bench/sweep":                  inSweep("compare result"),
 	"integration/clients":          nil,
 	"integration/kafka":            {""},
 	"internal/testkit/histories":   nil,
-	"internal/testkit/kafkatest":   nil,
+	"internal/testkit/fixture":     nil,
 	"internal/testkit/webdriver":   {"internal/testkit/servertest", "internal/testkit/tier"},
 	"internal/testkit/tier":        nil,
 	"internal/testkit/results":     nil,
-	"internal/testkit/commandtest": {"internal/testkit/kafkatest", "internal/testkit/tier"},
+	"internal/testkit/commandtest": {"internal/testkit/fixture", "internal/testkit/tier"},
 	"internal/testkit/surface":     nil,
 	"internal/testkit/simtest":     {anyInternal},
 	"internal/testkit/simulation":  nil,
@@ -253,7 +253,7 @@ type goPackage struct {
 }
 
 func listPackages(t *testing.T) (all []goPackage) {
-	if err := kafkatest.DependOn("."); err != nil { // go list reads the sources
+	if err := fixture.DependOn("."); err != nil { // go list reads the sources
 		t.Fatal(err)
 	}
 	out, err := exec.Command("go", "list", "-json=ImportPath,Imports,Deps", "./...").Output()

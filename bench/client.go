@@ -14,7 +14,7 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/producer"
 	"github.com/fencepostmq/fencepost/internal/recordbatch"
-	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -60,7 +60,7 @@ func newBatch(records, size int) []byte {
 	for i := range batch {
 		batch[i].Value = value
 	}
-	return kafkatest.NewBatch(batch, kafkatest.WithProducer(0, 0, 0), kafkatest.WithTimestamp(time.Now().UnixMilli()))
+	return fixture.NewBatch(batch, fixture.WithProducer(0, 0, 0), fixture.WithTimestamp(time.Now().UnixMilli()))
 }
 
 // produce sends the workload's batches and returns the latency of each.
@@ -92,7 +92,7 @@ func (c *client) produce(w workload) (latencies []time.Duration, err error) {
 			c.id += partitions
 		}
 		binary.BigEndian.PutUint32(batch[recordbatch.BaseSequenceOffset:], uint32(c.sequence))
-		kafkatest.SetChecksum(batch)
+		fixture.SetChecksum(batch)
 		c.sequence = producer.NextSequence(producer.LastSequence(c.sequence, int32(w.records)))
 		sent[i] = time.Now()
 		if _, err := c.Write(request); err != nil {

@@ -13,7 +13,7 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/manual"
-	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
 	"github.com/fencepostmq/fencepost/internal/testkit/servertest"
 )
 
@@ -107,7 +107,7 @@ func setUpAgentsPage(t *testing.T, p page) (s *transcript, commands []string) {
 	if !strings.Contains(s.files["fencepost.yaml"], address) {
 		t.Fatal("the scenario has another database than the test replaces")
 	}
-	if err := kafkatest.DependOn("../integration/service"); err != nil {
+	if err := fixture.DependOn("../integration/service"); err != nil {
 		t.Fatal(err)
 	}
 	output, err := exec.Command("go", "build", "-o", filepath.Join(s.dir, "service"), "../integration/service").CombinedOutput()

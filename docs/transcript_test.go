@@ -17,7 +17,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
 	"github.com/fencepostmq/fencepost/internal/testkit/servertest"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
@@ -39,14 +39,14 @@ var workDir string
 
 // build builds fencepost once.
 var build = sync.OnceValues(func() (bin string, err error) {
-	if err := kafkatest.DependOn("../examples", "../packages"); err != nil {
+	if err := fixture.DependOn("../examples", "../packages"); err != nil {
 		return "", err
 	}
 	if workDir, err = os.MkdirTemp("", "fencepost-docs-"); err != nil {
 		return "", err
 	}
 	bin = filepath.Join(workDir, "bin")
-	_, err = kafkatest.BuildCommand("..", bin)
+	_, err = fixture.BuildCommand("..", bin)
 	return bin, err
 })
 
@@ -251,7 +251,7 @@ func (s *transcript) command(ctx context.Context, text string) *exec.Cmd {
 	if goCommand.MatchString(text) {
 		cmd.Dir = ".."
 	}
-	kafkatest.KillWithChildren(cmd)
+	fixture.KillWithChildren(cmd)
 	cmd.WaitDelay = outputTimeout
 	return cmd
 }

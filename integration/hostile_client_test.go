@@ -23,7 +23,7 @@ import (
 	"github.com/dustin/go-humanize"
 	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
-	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -88,7 +88,7 @@ var hostileClients = []hostileClient{
 	}},
 	{"uses a new producer id for each batch", func(conn net.Conn, random *rand.Rand) {
 		for {
-			if !roundTrip(conn, produceRequest("producers", oneRecordBatch(kafkatest.WithProducer(random.Int64N(math.MaxInt64), 0, 0)))) {
+			if !roundTrip(conn, produceRequest("producers", oneRecordBatch(fixture.WithProducer(random.Int64N(math.MaxInt64), 0, 0)))) {
 				return
 			}
 		}

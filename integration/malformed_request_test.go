@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost"
-	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
 	"github.com/fencepostmq/fencepost/internal/wire"
 	"github.com/google/go-cmp/cmp"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -63,12 +63,12 @@ func malformedRequests() []malformedRequest {
 
 		{name: "a batch with a negative number of records", bytes: produceRequest("orders", oneRecordBatch(func(b *kmsg.RecordBatch) { b.NumRecords = -2 })), result: errorResponse(kerr.InvalidRecord)},
 		{name: "a batch that announces 2147483647 records", bytes: produceRequest("orders", oneRecordBatch(func(b *kmsg.RecordBatch) { b.NumRecords = math.MaxInt32 })), result: errorResponse(kerr.InvalidRecord)},
-		{name: "a batch whose length exceeds the request", bytes: produceRequest("orders", kafkatest.Patch(oneRecordBatch(), 8, 0x7f, 0xff, 0xff, 0xff)), result: errorResponse(kerr.InvalidRecord)},
+		{name: "a batch whose length exceeds the request", bytes: produceRequest("orders", fixture.Patch(oneRecordBatch(), 8, 0x7f, 0xff, 0xff, 0xff)), result: errorResponse(kerr.InvalidRecord)},
 		{name: "a batch of magic 0", bytes: produceRequest("orders", oneRecordBatch(func(b *kmsg.RecordBatch) { b.Magic = 0 })), result: errorResponse(kerr.InvalidRecord)},
 		{name: "a batch with a wrong checksum", bytes: produceRequest("orders", corruptBatch()), result: errorResponse(kerr.CorruptMessage)},
 		{name: "a null record set", bytes: produceRequest("orders", nil), result: errorResponse(kerr.InvalidRecord)},
 		{name: "a gzip batch of 300 kB that decompresses to 300 MB", bytes: produceRequest("orders", gzipBomb()), result: errorResponse(kerr.InvalidRecord), limit: "a batch decompressed: 64 MiB"},
-		{name: "a batch of 2 MB", bytes: produceRequest("orders", kafkatest.NewRawBatch(1, make([]byte, 2<<20))), result: errorResponse(kerr.MessageTooLarge), limit: "max.message.bytes of the topic"},
+		{name: "a batch of 2 MB", bytes: produceRequest("orders", fixture.NewRawBatch(1, make([]byte, 2<<20))), result: errorResponse(kerr.MessageTooLarge), limit: "max.message.bytes of the topic"},
 
 		{name: "a length and nothing else", bytes: length(100), result: closedWith(wire.ReasonSlowRequest), limit: "a complete request: 30 s, and 1 s for each 64 KiB"},
 		{name: "a request with one byte every two seconds", bytes: metadata, pause: 2 * time.Second, result: closedWith(wire.ReasonSlowRequest), limit: "a complete request: 30 s, and 1 s for each 64 KiB"},
@@ -204,7 +204,7 @@ func corruptBatch() []byte {
 
 // gzipBomb returns a batch of 300 kB that decompresses to 300 MB.
 func gzipBomb() []byte {
-	return kafkatest.NewRawBatch(1, make([]byte, 300<<20), kafkatest.WithCodec(kafkatest.Gzip))
+	return fixture.NewRawBatch(1, make([]byte, 300<<20), fixture.WithCodec(fixture.Gzip))
 }
 
 var update = flag.Bool("update", false, "write the table of malformed requests in docs/reliability.md")

@@ -7,13 +7,13 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost"
-	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // oneRecordBatch returns a batch of a producer without idempotence.
-func oneRecordBatch(options ...kafkatest.BatchOption) []byte {
-	return kafkatest.NewBatch(kafkatest.Values("order"), options...)
+func oneRecordBatch(options ...fixture.BatchOption) []byte {
+	return fixture.NewBatch(fixture.Values("order"), options...)
 }
 
 const (

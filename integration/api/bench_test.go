@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost"
-	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -74,7 +74,7 @@ func produceRaw(b *testing.B, c net.Conn, request []byte) {
 
 // firstProduceRequest encodes a Produce of one idempotent batch with one record.
 func firstProduceRequest() []byte {
-	batch := kafkatest.NewBatch(kafkatest.SmallRecords(1), kafkatest.WithProducer(1, 0, 0))
+	batch := fixture.NewBatch(fixture.SmallRecords(1), fixture.WithProducer(1, 0, 0))
 	req := kmsg.NewPtrProduceRequest()
 	req.Version, req.Acks, req.TimeoutMillis = 9, -1, 30_000
 	req.Topics = []kmsg.ProduceRequestTopic{{Topic: "orders", Partitions: []kmsg.ProduceRequestTopicPartition{{Records: batch}}}}

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost"
-	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
 	"github.com/google/go-cmp/cmp"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -157,7 +157,7 @@ func TestRejectedRecordsAreNotStored(t *testing.T) {
 // TestRecordWithTimeInMicroseconds has a producer that sends microseconds for milliseconds.
 func TestRecordWithTimeInMicroseconds(t *testing.T) {
 	b := fencepost.RunT(t, fencepost.HTTP("127.0.0.1:0"), fencepost.Topic("orders", 1, "message.timestamp.after.max.ms=9223372036854775807"))
-	batch := kafkatest.NewBatch([]kmsg.Record{{Value: []byte("late")}}, kafkatest.WithTimestamp(1766700000000000))
+	batch := fixture.NewBatch([]kmsg.Record{{Value: []byte("late")}}, fixture.WithTimestamp(1766700000000000))
 	req := kmsg.NewPtrProduceRequest()
 	req.Acks, req.Topics = -1, []kmsg.ProduceRequestTopic{{Topic: "orders", Partitions: []kmsg.ProduceRequestTopicPartition{{Records: batch}}}}
 	if _, err := req.RequestWith(t.Context(), newClient(t, b, kgo.MaxVersions(kversion.V3_0_0())).Broker(1)); err != nil {

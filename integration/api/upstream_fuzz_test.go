@@ -13,7 +13,7 @@ import (
 
 	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/gateway/upstream"
-	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
 	"github.com/fencepostmq/fencepost/internal/wire"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -57,7 +57,7 @@ func FuzzUpstream(f *testing.F) {
 				go respondWith(server, func(int16) []byte { return response }, &responses)
 				return client, nil
 			}
-			allocated := kafkatest.Allocated(func() { send(request) })
+			allocated := fixture.Allocated(func() { send(request) })
 			if limit := gatewayMemory + responses.Load()*int64(len(response))*maxPerByte; allocated > limit {
 				t.Errorf("allocated %d kB for %d responses of %d bytes, want at most %d kB", allocated>>10, responses.Load(), len(response), limit>>10)
 			}
@@ -99,7 +99,7 @@ func upstreamResponse(req kmsg.Request) []byte {
 	case *kmsg.ProduceResponse:
 		r.Topics = []kmsg.ProduceResponseTopic{{Topic: "orders", Partitions: []kmsg.ProduceResponseTopicPartition{{BaseOffset: 7}, {Partition: 1, ErrorCode: 7}}}}
 	case *kmsg.FetchResponse:
-		r.Topics = []kmsg.FetchResponseTopic{{Topic: "orders", Partitions: []kmsg.FetchResponseTopicPartition{{HighWatermark: 7, RecordBatches: kafkatest.NewBatch(kafkatest.Values("a"))}}}}
+		r.Topics = []kmsg.FetchResponseTopic{{Topic: "orders", Partitions: []kmsg.FetchResponseTopicPartition{{HighWatermark: 7, RecordBatches: fixture.NewBatch(fixture.Values("a"))}}}}
 	case *kmsg.MetadataResponse:
 		r.Brokers = []kmsg.MetadataResponseBroker{{NodeID: 1, Host: "fencepost", Port: 9092}, {NodeID: 5, Host: "kafka-5"}}
 		r.Topics = []kmsg.MetadataResponseTopic{{Topic: kmsg.StringPtr("orders"), Partitions: []kmsg.MetadataResponseTopicPartition{{Leader: 1}, {Partition: 1, Leader: 5}}}}

@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost"
-	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/kversion"
@@ -38,7 +38,7 @@ func TestUpstreamRequestsInFlight(t *testing.T) {
 		req := kmsg.NewPtrProduceRequest()
 		req.Acks, req.TimeoutMillis = 1, 10_000
 		req.Topics = []kmsg.ProduceRequestTopic{{Topic: "orders", Partitions: []kmsg.ProduceRequestTopicPartition{
-			{Records: kafkatest.NewBatch(kafkatest.Values(fmt.Sprint("value ", i)))},
+			{Records: fixture.NewBatch(fixture.Values(fmt.Sprint("value ", i)))},
 		}}}
 		all.Go(func() {
 			if _, err := client.Broker(1).Request(t.Context(), req); err != nil {

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
 
@@ -95,7 +95,7 @@ func (c *client) require(t *testing.T) {
 		tier.Need(t, tier.Full)
 	}
 	tier.Require(t, c.name, installed, "integration/install")
-	if err := kafkatest.DependOn("."); err != nil { // the programs of the clients
+	if err := fixture.DependOn("."); err != nil { // the programs of the clients
 		t.Fatal(err)
 	}
 }

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
 )
 
 // clientTimeout is how long a program may run. It is long enough for a busy machine.
@@ -66,7 +66,7 @@ func (c *client) start(t *testing.T, addr string, args ...string) *program {
 		lines: make(chan string, 4096), ended: make(chan struct{})}
 	p.cmd.Env = append(append(os.Environ(), "KAFKA_BOOTSTRAP_SERVERS="+addr), c.environment(t)...)
 	p.cmd.Stderr = &p.errors
-	kafkatest.KillWithChildren(p.cmd)
+	fixture.KillWithChildren(p.cmd)
 	output, err := p.cmd.StdoutPipe()
 	if err == nil {
 		p.input, err = p.cmd.StdinPipe()

@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
-	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 	"github.com/goccy/go-yaml"
 )
@@ -67,7 +67,7 @@ func TestImageTmp(t *testing.T) {
 	if _, err := os.Stat("/etc/ssl/certs/ca-certificates.crt"); err != nil {
 		t.Skip("the image is built on Debian or Ubuntu")
 	}
-	if err := kafkatest.DependOn("../../packages/image"); err != nil {
+	if err := fixture.DependOn("../../packages/image"); err != nil {
 		t.Fatal(err)
 	}
 	binaries, image := t.TempDir(), t.TempDir()

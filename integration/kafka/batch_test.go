@@ -6,7 +6,7 @@ import (
 	"hash/crc32"
 	"strings"
 
-	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -33,7 +33,7 @@ type batch struct {
 	value    string
 	key      string // "" for null
 	times    []int64
-	codec    kafkatest.Codec
+	codec    fixture.Codec
 
 	record  []func(i int, r *kmsg.Record)               // changes of each record
 	payload func([]byte) []byte                         // of all records
@@ -100,7 +100,7 @@ func (b batch) withTimes(times ...int64) batch {
 }
 
 // withCodec compresses the records.
-func (b batch) withCodec(c kafkatest.Codec) batch {
+func (b batch) withCodec(c fixture.Codec) batch {
 	b = b.withName("%s", c.Name)
 	b.codec = c
 	return b
@@ -156,7 +156,7 @@ func (b batch) encode(s *scriptState) []byte {
 	for _, change := range b.header {
 		change(s, &h)
 	}
-	raw := kafkatest.SetChecksum(h.AppendTo(nil))
+	raw := fixture.SetChecksum(h.AppendTo(nil))
 	for _, change := range b.bytes {
 		raw = change(raw)
 	}
@@ -200,16 +200,16 @@ func (b batch) appendRecord(to []byte, i int, r kmsg.Record) []byte {
 
 // The recording has the names of the codecs.
 var (
-	gzipCodec   = kafkatest.Gzip
-	snappyCodec = kafkatest.Snappy
-	xerialCodec = kafkatest.Codec{Name: "snappy in frames", Bits: kafkatest.XerialSnappy.Bits, Compress: kafkatest.XerialSnappy.Compress}
-	lz4Codec    = kafkatest.LZ4
-	zstdCodec   = kafkatest.Zstd
+	gzipCodec   = fixture.Gzip
+	snappyCodec = fixture.Snappy
+	xerialCodec = fixture.Codec{Name: "snappy in frames", Bits: fixture.XerialSnappy.Bits, Compress: fixture.XerialSnappy.Compress}
+	lz4Codec    = fixture.LZ4
+	zstdCodec   = fixture.Zstd
 )
 
 // wrongCodec sets a codec in the attributes without compressing.
-func wrongCodec(bits int16) kafkatest.Codec {
-	return kafkatest.Codec{Name: fmt.Sprintf("codec %d in name", bits), Bits: bits}
+func wrongCodec(bits int16) fixture.Codec {
+	return fixture.Codec{Name: fmt.Sprintf("codec %d in name", bits), Bits: bits}
 }
 
 func numRecords(n int32) func(*kmsg.RecordBatch) {

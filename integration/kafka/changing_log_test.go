@@ -12,7 +12,7 @@ import (
 
 	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/recordbatch"
-	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
 	"github.com/google/go-cmp/cmp"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -214,7 +214,7 @@ func withoutHorizons(batches []byte) []byte {
 				return nil
 			})
 			h.Length = int32(headerSize - leaderAt + len(h.Records))
-			raw = kafkatest.SetChecksum(h.AppendTo(nil))
+			raw = fixture.SetChecksum(h.AppendTo(nil))
 		}
 		changed = append(changed, raw...)
 	}

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost"
-	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
 	"github.com/google/go-cmp/cmp"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -196,7 +196,7 @@ func describePartitionsRequest(names ...string) kmsg.Request {
 func produceTo(name string) kmsg.Request {
 	r := kmsg.NewPtrProduceRequest()
 	r.Version, r.Acks, r.TimeoutMillis = 12, -1, 10_000
-	batch := kafkatest.NewBatch([]kmsg.Record{{Value: []byte("v")}})
+	batch := fixture.NewBatch([]kmsg.Record{{Value: []byte("v")}})
 	r.Topics = []kmsg.ProduceRequestTopic{{Topic: name, Partitions: []kmsg.ProduceRequestTopicPartition{{Records: batch}}}}
 	return r
 }

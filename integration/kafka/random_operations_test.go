@@ -5,7 +5,7 @@ import (
 	"math"
 	"slices"
 
-	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"pgregory.net/rapid"
 )
@@ -112,7 +112,7 @@ func (d *generator) send(partition int32, producer string, s sent) operation {
 }
 
 func (d *generator) maybeCompressed(b batch) batch {
-	c := rapid.SampledFrom([]kafkatest.Codec{{}, {}, {}, {}, gzipCodec, snappyCodec, lz4Codec, zstdCodec}).Draw(d.T, "codec")
+	c := rapid.SampledFrom([]fixture.Codec{{}, {}, {}, {}, gzipCodec, snappyCodec, lz4Codec, zstdCodec}).Draw(d.T, "codec")
 	if c.Compress == nil {
 		return b
 	}

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -95,7 +95,7 @@ func compactionScript(c *threeBrokers) script {
 			c.at(1), producer("p", "q"), replicated("t", "segment.ms=600000", "delete.retention.ms=0", "min.cleanable.dirty.ratio=0"),
 			send("t-0", keyed("", -1, "a b")),                                      // 0: is removed
 			send("t-0", keyed("p", 0, "a c d e b")),                                // 2: gets gaps, also at both ends
-			send("t-0", keyed("", -1, "f d f g").withCodec(kafkatest.Gzip)),        // 7: stays compressed
+			send("t-0", keyed("", -1, "f d f g").withCodec(fixture.Gzip)),          // 7: stays compressed
 			send("t-0", keyed("q", 0, "a b")),                                      // 11: is emptied, because it is the last of its producer
 			send("t-0", keyed("p", 5, "a -g h")), inTxn("x", keyed("x", 0, "c i")), // 13: has a tombstone; 16: is aborted
 		}, finish("x", "x", false), // 18

@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"math"
 
-	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -146,6 +146,6 @@ func recordOf(fields ...byte) []byte {
 }
 
 // cutShort returns a codec that removes the last bytes.
-func cutShort(c kafkatest.Codec) kafkatest.Codec {
-	return kafkatest.Codec{Name: c.Name + " cut short", Bits: c.Bits, Compress: func(b []byte) []byte { b = c.Compress(b); return b[:len(b)-5] }}
+func cutShort(c fixture.Codec) fixture.Codec {
+	return fixture.Codec{Name: c.Name + " cut short", Bits: c.Bits, Compress: func(b []byte) []byte { b = c.Compress(b); return b[:len(b)-5] }}
 }

@@ -8,7 +8,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -64,7 +64,7 @@ func bulk() {
 func produceTogether(client *kgo.Client, value []byte, partitions []int32) (failed []int32) {
 	topics, err := kadm.NewClient(client).ListTopics(ctx, "invoices")
 	check(err)
-	batch := kafkatest.NewBatch([]kmsg.Record{{Value: value}}, kafkatest.WithTimestamp(time.Now().UnixMilli()))
+	batch := fixture.NewBatch([]kmsg.Record{{Value: value}}, fixture.WithTimestamp(time.Now().UnixMilli()))
 	topic := kmsg.ProduceRequestTopic{Topic: "invoices", TopicID: topics["invoices"].ID}
 	for _, p := range partitions {
 		topic.Partitions = append(topic.Partitions, kmsg.ProduceRequestTopicPartition{Partition: p, Records: batch})

@@ -7,7 +7,7 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/result"
-	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
 	"github.com/fencepostmq/fencepost/internal/testkit/servertest"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
@@ -25,7 +25,7 @@ func TestORMMySQL(t *testing.T) {
 
 // testORM gets the cells at the search for the customer, and at the call after the INSERT of the order.
 func testORM(t *testing.T, server sqlServer, atCustomer, afterOrder string) {
-	if err := kafkatest.DependOn("../orm"); err != nil {
+	if err := fixture.DependOn("../orm"); err != nil {
 		t.Fatal(err)
 	}
 	sweep := func(t *testing.T, variant string, flags ...string) result.Result {
@@ -51,7 +51,7 @@ func testORM(t *testing.T, server sqlServer, atCustomer, afterOrder string) {
 func TestORMApplication(t *testing.T) {
 	t.Parallel()
 	server := postgres.Get(t)
-	if err := kafkatest.DependOn("../orm"); err != nil {
+	if err := fixture.DependOn("../orm"); err != nil {
 		t.Fatal(err)
 	}
 	const python, ofAnn, ofBo = "../../.cache/orm/bin/python ", "worker:DATABASE_URL/after/kill/POST-orders@3.1", "worker:DATABASE_URL/after/kill/POST-orders@2.1"

@@ -19,7 +19,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/result"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
-	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
 
@@ -28,7 +28,7 @@ var buildService = sync.OnceValues(func() (string, error) {
 	if out, err := exec.Command("go", "build", "-o", path, "../service").CombinedOutput(); err != nil {
 		return "", fmt.Errorf("%v: %s", err, out)
 	}
-	return path, kafkatest.DependOn("../service")
+	return path, fixture.DependOn("../service")
 })
 
 // service returns the end of a command line that runs a design of the program in the directory service.

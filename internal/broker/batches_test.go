@@ -7,26 +7,26 @@ import (
 	"strings"
 
 	"github.com/fencepostmq/fencepost/internal/recordbatch"
-	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
 	"github.com/twmb/franz-go/pkg/kbin"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // nonidempotentBatch returns a batch of n records without a producer id.
-func nonidempotentBatch(n int, options ...kafkatest.BatchOption) []byte {
-	return kafkatest.NewBatch(kafkatest.Values(slices.Repeat([]string{"a record"}, n)...), options...)
+func nonidempotentBatch(n int, options ...fixture.BatchOption) []byte {
+	return fixture.NewBatch(fixture.Values(slices.Repeat([]string{"a record"}, n)...), options...)
 }
 
 // producerBatch returns a batch of n records of an idempotent producer.
-func producerBatch(id int64, epoch int16, sequence int32, n int, options ...kafkatest.BatchOption) []byte {
-	return nonidempotentBatch(n, append([]kafkatest.BatchOption{kafkatest.WithProducer(id, epoch, sequence)}, options...)...)
+func producerBatch(id int64, epoch int16, sequence int32, n int, options ...fixture.BatchOption) []byte {
+	return nonidempotentBatch(n, append([]fixture.BatchOption{fixture.WithProducer(id, epoch, sequence)}, options...)...)
 }
 
 // transactional makes a batch part of a transaction.
 func transactional(b *kmsg.RecordBatch) { b.Attributes |= 0x10 }
 
 // withTimestamps gives each record a timestamp, in milliseconds since 1970.
-func withTimestamps(times ...int64) kafkatest.BatchOption {
+func withTimestamps(times ...int64) fixture.BatchOption {
 	return func(b *kmsg.RecordBatch) {
 		b.FirstTimestamp, b.MaxTimestamp = times[0], slices.Max(times)
 		editRecords(b, func(i int, r *kmsg.Record) { r.TimestampDelta64 = times[i] - times[0] })
@@ -34,14 +34,14 @@ func withTimestamps(times ...int64) kafkatest.BatchOption {
 }
 
 // withValue gives each record the same value.
-func withValue(value string) kafkatest.BatchOption {
+func withValue(value string) fixture.BatchOption {
 	return func(b *kmsg.RecordBatch) {
 		editRecords(b, func(_ int, r *kmsg.Record) { r.Value = []byte(value) })
 	}
 }
 
 // withValueSize gives each record a value of n bytes.
-func withValueSize(n int) kafkatest.BatchOption { return withValue(strings.Repeat("v", n)) }
+func withValueSize(n int) fixture.BatchOption { return withValue(strings.Repeat("v", n)) }
 
 // editRecords edits the records of a batch that is not compressed yet.
 func editRecords(b *kmsg.RecordBatch, edit func(i int, r *kmsg.Record)) {
@@ -55,7 +55,7 @@ func editRecords(b *kmsg.RecordBatch, edit func(i int, r *kmsg.Record)) {
 		b.Records = b.Records[size:]
 		edit(i, &records[i])
 	}
-	b.Records = kafkatest.EncodeRecords(records...)
+	b.Records = fixture.EncodeRecords(records...)
 }
 
 // storedBatch returns the batch that consumers get for one that was produced: the broker sets the

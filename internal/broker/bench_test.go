@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/recordbatch"
-	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
 	"github.com/fencepostmq/fencepost/internal/wire"
 )
 
@@ -60,7 +60,7 @@ func benchmarkProduce(b *testing.B, batch []byte, records, inFlight int) {
 	for i := range b.N {
 		sequence := uint32(i*records) & math.MaxInt32
 		binary.BigEndian.PutUint32(batch[recordbatch.BaseSequenceOffset:], sequence)
-		kafkatest.SetChecksum(batch)
+		fixture.SetChecksum(batch)
 		if _, err := conn.Write(frame); err != nil {
 			b.Fatal(err)
 		}

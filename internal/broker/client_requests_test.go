@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/recordbatch"
-	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
 	"github.com/fencepostmq/fencepost/internal/wire"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -165,7 +165,7 @@ func (c *client) readAll(topic string, partition int32, offset int64) (records [
 
 func (c *client) listOffset(topic string, partition int32, timestamp int64) kmsg.ListOffsetsResponseTopicPartition {
 	c.t.Helper()
-	resp := c.do(kafkatest.ListOffsetsRequest(maxVersion(c.t, kmsg.ListOffsets), topic, partition, timestamp))
+	resp := c.do(fixture.ListOffsetsRequest(maxVersion(c.t, kmsg.ListOffsets), topic, partition, timestamp))
 	return resp.(*kmsg.ListOffsetsResponse).Topics[0].Partitions[0]
 }
 

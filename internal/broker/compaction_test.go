@@ -6,7 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -14,7 +14,7 @@ import (
 
 func keyedBatch(key string, size int) []byte {
 	now := time.Now().UnixMilli()
-	return kafkatest.NewBatch([]kmsg.Record{{Key: []byte(key), Value: make([]byte, size)}}, withTimestamps(now))
+	return fixture.NewBatch([]kmsg.Record{{Key: []byte(key), Value: make([]byte, size)}}, withTimestamps(now))
 }
 
 func TestCompactionByItself(t *testing.T) {
@@ -103,7 +103,7 @@ func BenchmarkCompaction(t *testing.B) {
 			for j := range all {
 				all[j] = kmsg.Record{Key: fmt.Append(nil, i, "-", j/2), Value: make([]byte, 1000)}
 			}
-			c.mustProduce("a", 0, kafkatest.NewBatch(all))
+			c.mustProduce("a", 0, fixture.NewBatch(all))
 		}
 		t.StartTimer()
 		done, writes, longest := make(chan error, 1), 0, time.Duration(0)

@@ -8,7 +8,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -169,7 +169,7 @@ func (c *client) readUntil(done *atomic.Bool) {
 				c.t.Errorf("the batch at offset %d has base offset %d", offset, base)
 				return
 			}
-			if !bytes.Equal(batch, kafkatest.SetChecksum(bytes.Clone(batch))) {
+			if !bytes.Equal(batch, fixture.SetChecksum(bytes.Clone(batch))) {
 				c.t.Errorf("the batch at offset %d has a wrong checksum", base)
 			}
 			offset = base + 2

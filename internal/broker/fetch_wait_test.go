@@ -5,7 +5,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -296,7 +296,7 @@ func TestFetchWaitManySegments(t *testing.T) {
 func TestFetchWaitPipelined(t *testing.T) {
 	inSynctest(t, func(t *testing.T, n *testBroker, c *client) {
 		produce := c.produceRequest(produceVersion, -1, partitionBatch{"a", 0, nonidempotentBatch(1)})
-		requests := []kmsg.Request{produce, c.waitingFetchRequest(1, second, fetchFrom("a", 1, 0)), kafkatest.ListOffsetsRequest(5, "a", 0, latestOffset)}
+		requests := []kmsg.Request{produce, c.waitingFetchRequest(1, second, fetchFrom("a", 1, 0)), fixture.ListOffsetsRequest(5, "a", 0, latestOffset)}
 		var frames []byte
 		for i, req := range requests {
 			frames = append(frames, c.format.AppendRequest(nil, req, c.correlation+1+int32(i))...)

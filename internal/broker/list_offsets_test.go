@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -23,12 +23,12 @@ func listedOffsetOf(p kmsg.ListOffsetsResponseTopicPartition) listedOffset {
 }
 
 func TestListOffsetsByTimestamp(t *testing.T) {
-	for _, codec := range kafkatest.Codecs {
+	for _, codec := range fixture.Codecs {
 		t.Run(codec.Name, func(t *testing.T) {
 			_, c := startWithTopics(t, "orders")
 			for i := range int64(3) {
 				first := 1000 + 100*i
-				c.mustProduce("orders", 0, nonidempotentBatch(5, withTimestamps(first, first+30, first+10, first+20, first+30), kafkatest.WithCodec(codec)))
+				c.mustProduce("orders", 0, nonidempotentBatch(5, withTimestamps(first, first+30, first+10, first+20, first+30), fixture.WithCodec(codec)))
 			}
 			for timestamp, expected := range map[int64]listedOffset{
 				1000: {"NONE", 0, 1000, 0},
@@ -67,9 +67,9 @@ func TestListOffsetsByTimestamp(t *testing.T) {
 // A topic has one entry in the response, because some clients keep only the last entry of a topic.
 func TestListOffsetsOneEntryForEachTopic(t *testing.T) {
 	_, c := startWithTopics(t, "a", "b")
-	req := kafkatest.ListOffsetsRequest(6, "a", 0, latestOffset)
+	req := fixture.ListOffsetsRequest(6, "a", 0, latestOffset)
 	for _, p := range []fetchPosition{fetchFrom("b", 0, 0), fetchFrom("a", 1, 0)} {
-		req.Topics = append(req.Topics, kafkatest.ListOffsetsRequest(6, p.topic, p.partition, latestOffset).Topics...)
+		req.Topics = append(req.Topics, fixture.ListOffsetsRequest(6, p.topic, p.partition, latestOffset).Topics...)
 	}
 	var entries []string
 	for _, topic := range c.do(req).(*kmsg.ListOffsetsResponse).Topics {

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/recordbatch"
-	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -92,17 +92,17 @@ func TestProduceCompactedTopic(t *testing.T) {
 func TestProduceMaxMessageBytes(t *testing.T) {
 	_, c := startWithConfigs(t, map[string]string{"max.message.bytes": "1000"})
 	wantCode(t, c.produce("orders", 0, nonidempotentBatch(1, withValueSize(2000))).ErrorCode, "MESSAGE_TOO_LARGE")
-	wantCode(t, c.produce("orders", 0, nonidempotentBatch(1, withValueSize(2000), kafkatest.WithCodec(kafkatest.LZ4))).ErrorCode, "NONE")
+	wantCode(t, c.produce("orders", 0, nonidempotentBatch(1, withValueSize(2000), fixture.WithCodec(fixture.LZ4))).ErrorCode, "NONE")
 }
 
 func TestProduceCompressionType(t *testing.T) {
 	for name, bits := range map[string]int16{"uncompressed": 0, "gzip": 1, "snappy": 2, "lz4": 3, "zstd": 4} {
 		t.Run(name, func(t *testing.T) {
 			b, c := startWithConfigs(t, map[string]string{"compression.type": name, "compression.gzip.level": "9"})
-			options := []kafkatest.BatchOption{withTimestamps(5000, 7000, 6000), withValueSize(1000)}
+			options := []fixture.BatchOption{withTimestamps(5000, 7000, 6000), withValueSize(1000)}
 			c.mustProduce("orders", 0, nonidempotentBatch(3, options...))
-			c.mustProduce("orders", 0, producerBatch(7, 0, 0, 3, append(options, kafkatest.WithCodec(kafkatest.Gzip))...))
-			want(t, "offset of a retry", c.mustProduce("orders", 0, producerBatch(7, 0, 0, 3, append(options, kafkatest.WithCodec(kafkatest.Zstd))...)), 3)
+			c.mustProduce("orders", 0, producerBatch(7, 0, 0, 3, append(options, fixture.WithCodec(fixture.Gzip))...))
+			want(t, "offset of a retry", c.mustProduce("orders", 0, producerBatch(7, 0, 0, 3, append(options, fixture.WithCodec(fixture.Zstd))...)), 3)
 			log := c.readAll("orders", 0, 0)
 			batches, _ := splitBatches(log)
 			want(t, "batches", len(batches), 2)

@@ -7,13 +7,13 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/recordbatch"
-	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // corruptBatch returns a batch with a wrong checksum.
 func corruptBatch(b []byte) []byte {
-	return kafkatest.Patch(b, recordbatch.CRCOffset, b[recordbatch.CRCOffset]^1)
+	return fixture.Patch(b, recordbatch.CRCOffset, b[recordbatch.CRCOffset]^1)
 }
 
 // A rejectedBatch does not fit the partition of startWithTenRecords.
@@ -42,7 +42,7 @@ func startWithTenRecords(t *testing.T) (c *client, lastBatches [][]byte) {
 }
 
 // nextBatch returns the batch that comes next in startWithTenRecords.
-func nextBatch(n int, options ...kafkatest.BatchOption) []byte {
+func nextBatch(n int, options ...fixture.BatchOption) []byte {
 	return producerBatch(7, 1, 10, n, options...)
 }
 
@@ -61,22 +61,22 @@ func rejectedBatches() []rejectedBatch {
 		{"negative sequence", producerBatch(7, 1, -1, 1), "INVALID_RECORD", "sequence -1", start},
 		{"negative epoch", producerBatch(7, -2, 10, 1), invalidEpoch, "epoch -2", start},
 		{"transactional without an id", nextBatch(1, transactional), "TRANSACTIONAL_ID_AUTHORIZATION_FAILED", "part of a transaction", notRead},
-		{"control batch", nextBatch(1, kafkatest.WithAttributes(0x20)), "INVALID_RECORD", "control", start},
+		{"control batch", nextBatch(1, fixture.WithAttributes(0x20)), "INVALID_RECORD", "control", start},
 		{"base offset", nextBatch(1, func(b *header) { b.FirstOffset = 77 }), "INVALID_RECORD", "base offset is 77", start},
 		{"record count too high", nextBatch(2, func(b *header) { b.NumRecords, b.LastOffsetDelta = 3, 2 }), "INVALID_RECORD", "record 2 of 3", start},
 		{"record count too low", nextBatch(2, func(b *header) { b.NumRecords, b.LastOffsetDelta = 1, 0 }), "INVALID_RECORD", "follow the last", start},
 		{"record count and last offset delta differ", nextBatch(2, func(b *header) { b.LastOffsetDelta-- }), "INVALID_RECORD", "last offset delta is 0", start},
 		{"no records", nextBatch(2, func(b *header) { b.NumRecords = 0 }), "INVALID_RECORD", "record count is 0", start},
 		{"malformed records", nextBatch(2, func(b *header) { b.Records = slices.Repeat([]byte{0xff}, 20) }), "INVALID_RECORD", "record 0 of 2", start},
-		{"compression type 5", nextBatch(2, kafkatest.WithAttributes(5)), "UNKNOWN_SERVER_ERROR", "type 5", start},
-		{"not gzip", nextBatch(2, kafkatest.WithAttributes(1)), "UNKNOWN_SERVER_ERROR", "decompress", start},
-		{"not zstd", nextBatch(2, kafkatest.WithAttributes(4)), "UNKNOWN_SERVER_ERROR", "decompress", start},
+		{"compression type 5", nextBatch(2, fixture.WithAttributes(5)), "UNKNOWN_SERVER_ERROR", "type 5", start},
+		{"not gzip", nextBatch(2, fixture.WithAttributes(1)), "UNKNOWN_SERVER_ERROR", "decompress", start},
+		{"not zstd", nextBatch(2, fixture.WithAttributes(4)), "UNKNOWN_SERVER_ERROR", "decompress", start},
 		{"wrong checksum", corruptBatch(nextBatch(2)), "CORRUPT_MESSAGE", "CRC-32C", notRead},
 		{"wrong checksum on a retry", corruptBatch(producerBatch(7, 1, 9, 1)), "CORRUPT_MESSAGE", "CRC-32C", notRead},
-		{"magic 1", kafkatest.Patch(nextBatch(2), recordbatch.MagicOffset, 1), "INVALID_RECORD", "magic 1", notRead},
-		{"magic 9", kafkatest.Patch(nextBatch(2), recordbatch.MagicOffset, 9), "CORRUPT_MESSAGE", "magic 9", notRead},
-		{"length too small", kafkatest.Patch(nextBatch(2), recordbatch.LengthOffset, 0, 0, 0, 4), "CORRUPT_MESSAGE", "batch length is 4", notRead},
-		{"length too large", kafkatest.Patch(nextBatch(2), recordbatch.LengthOffset, 0, 1, 0, 0), "INVALID_RECORD", "batch length is 65536", notRead},
+		{"magic 1", fixture.Patch(nextBatch(2), recordbatch.MagicOffset, 1), "INVALID_RECORD", "magic 1", notRead},
+		{"magic 9", fixture.Patch(nextBatch(2), recordbatch.MagicOffset, 9), "CORRUPT_MESSAGE", "magic 9", notRead},
+		{"length too small", fixture.Patch(nextBatch(2), recordbatch.LengthOffset, 0, 0, 0, 4), "CORRUPT_MESSAGE", "batch length is 4", notRead},
+		{"length too large", fixture.Patch(nextBatch(2), recordbatch.LengthOffset, 0, 1, 0, 0), "INVALID_RECORD", "batch length is 65536", notRead},
 		{"ten bytes", nextBatch(2)[:10], "INVALID_RECORD", "10 bytes", notRead},
 		{"two batches", append(producerBatch(7, 1, 10, 1), producerBatch(7, 1, 11, 1)...), "INVALID_RECORD", "more than one batch", notRead},
 		{"trailing bytes", append(nextBatch(2), make([]byte, 12)...), "CORRUPT_MESSAGE", "12 bytes follow", notRead},

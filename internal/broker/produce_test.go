@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/producer"
-	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -324,14 +324,14 @@ func TestProduceAcks(t *testing.T) {
 }
 
 func TestProduceCompressed(t *testing.T) {
-	for _, codec := range kafkatest.Codecs {
+	for _, codec := range fixture.Codecs {
 		t.Run(codec.Name, func(t *testing.T) {
 			everyVersion(t, kmsg.Produce, func(t *testing.T, version int16) {
 				_, c := startWithTopics(t, "orders")
 				c.mustProduce("orders", 0, nonidempotentBatch(2))
-				batch := producerBatch(7, 0, 0, 3, withTimestamps(1000, 3000, 2000), withValue("compressible compressible"), kafkatest.WithCodec(codec))
+				batch := producerBatch(7, 0, 0, 3, withTimestamps(1000, 3000, 2000), withValue("compressible compressible"), fixture.WithCodec(codec))
 				result := c.produceWithVersion(version, "orders", 0, batch)
-				if codec.Name == kafkatest.Zstd.Name && version < 7 {
+				if codec.Name == fixture.Zstd.Name && version < 7 {
 					wantCode(t, result.ErrorCode, "UNSUPPORTED_COMPRESSION_TYPE")
 					want(t, "log end offset", c.endOffset("orders", 0), 2)
 					return

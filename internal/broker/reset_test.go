@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/producer"
-	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
 )
 
 func TestReset(t *testing.T) {
@@ -14,7 +14,7 @@ func TestReset(t *testing.T) {
 		b.mustCreateTopic(topic.Name, topic.Partitions, topic.Configs)
 	}
 	c := b.connect()
-	c.mustProduce("same", 1, kafkatest.NewBatch(kafkatest.Values("a", "b")))
+	c.mustProduce("same", 1, fixture.NewBatch(fixture.Values("a", "b")))
 	c.do(c.offsetCommitRequest(9, "g", "same", 1, 2))
 	ids := map[string][16]byte{}
 	for _, name := range b.Topics() {
@@ -54,7 +54,7 @@ func TestResetAbortsTransactions(t *testing.T) {
 	if err := b.Reset([]Topic{{"a", 2, nil}}, producer.Reject); err != nil {
 		t.Fatal(err)
 	}
-	c.mustProduce("a", 0, kafkatest.NewBatch(kafkatest.Values("next")))
+	c.mustProduce("a", 0, fixture.NewBatch(fixture.Values("next")))
 	start := c.startOffset("a", 0)
 	want(t, "committed batches", c.fetchCommitted("a", start).Offsets, []int64{start})
 }

@@ -8,7 +8,7 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/broker/txn"
 	"github.com/fencepostmq/fencepost/internal/recordbatch"
-	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"go.uber.org/zap"
 	"go.uber.org/zap/zapcore"
@@ -325,7 +325,7 @@ func TestProduceTxn(t *testing.T) {
 	t.Run("partition not added and invalid batch", func(t *testing.T) {
 		_, c := startWithTopics(t, "orders")
 		p := c.initTxnProducer()
-		req := c.produceRequest(11, -1, partitionBatch{"orders", 0, kafkatest.Patch(producerBatch(p.ID, 0, 0, 1, transactional), recordbatch.CRCOffset, 0, 0, 0, 0)})
+		req := c.produceRequest(11, -1, partitionBatch{"orders", 0, fixture.Patch(producerBatch(p.ID, 0, 0, 1, transactional), recordbatch.CRCOffset, 0, 0, 0, 0)})
 		req.TransactionID = kmsg.StringPtr("tx")
 		wantCode(t, producedPartition(t, c.do(req)).ErrorCode, "TRANSACTION_ABORTABLE")
 	})
@@ -345,7 +345,7 @@ func TestProduceTxn(t *testing.T) {
 func TestProduceTxnDecompressesWithoutLock(t *testing.T) {
 	b, c := startWithTopics(t, "orders")
 	p := c.initTxnProducer()
-	batch := producerBatch(p.ID, p.Epoch, 0, 1, transactional, withValueSize(16<<20), kafkatest.WithCodec(kafkatest.Gzip))
+	batch := producerBatch(p.ID, p.Epoch, 0, 1, transactional, withValueSize(16<<20), fixture.WithCodec(fixture.Gzip))
 	req := c.produceRequest(12, -1, partitionBatch{"orders", 0, batch})
 	req.TransactionID = kmsg.StringPtr("tx")
 	produced := make(chan error)

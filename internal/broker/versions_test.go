@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/broker/config"
-	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
 	"github.com/fencepostmq/fencepost/internal/wire"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -19,7 +19,7 @@ var sampleRequests = map[kmsg.Key]func(c *client, version int16) kmsg.Request{
 	},
 	kmsg.Fetch: func(c *client, v int16) kmsg.Request { return c.fetchRequest(v, fetchFrom("orders", 0, 0)) },
 	kmsg.ListOffsets: func(_ *client, v int16) kmsg.Request {
-		return kafkatest.ListOffsetsRequest(v, "orders", 0, latestOffset)
+		return fixture.ListOffsetsRequest(v, "orders", 0, latestOffset)
 	},
 	kmsg.Metadata:    func(_ *client, v int16) kmsg.Request { return metadataRequest(v, "orders") },
 	kmsg.ApiVersions: func(_ *client, v int16) kmsg.Request { return apiVersionsRequest(v) },

@@ -9,14 +9,14 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
 	"github.com/fencepostmq/fencepost/internal/wire"
 )
 
 // letterBatch returns a batch for orders-0 with one record for each letter of values.
 func letterBatch(producer int64, epoch int16, sequence int32, values string) wire.Batch {
 	return wire.Batch{
-		Topic: "orders", Raw: kafkatest.NewBatch(kafkatest.Values(strings.Split(values, "")...)),
+		Topic: "orders", Raw: fixture.NewBatch(fixture.Values(strings.Split(values, "")...)),
 		Header: kmsg.RecordBatch{ProducerID: producer, ProducerEpoch: epoch, FirstSequence: sequence, NumRecords: int32(len(values))},
 	}
 }

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/fencepostmq/fencepost/internal/recordbatch"
-	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -16,7 +16,7 @@ func newBatch(records int32, maxTimestamp int64, size int) []byte {
 	for i := range content {
 		content[i] = byte(int(maxTimestamp)*31 + int(records)*7 + i)
 	}
-	return kafkatest.NewRawBatch(records, content, func(b *kmsg.RecordBatch) {
+	return fixture.NewRawBatch(records, content, func(b *kmsg.RecordBatch) {
 		b.FirstTimestamp, b.MaxTimestamp = maxTimestamp-5, maxTimestamp
 	})
 }

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"weak"
 
-	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
 )
 
 func TestEmptyLog(t *testing.T) {
@@ -74,7 +74,7 @@ func TestAppend(t *testing.T) {
 		if !bytes.Equal(got[8:12], sent[8:12]) || !bytes.Equal(got[16:], sent[16:]) {
 			t.Errorf("stored % x\n  sent % x", got, sent)
 		}
-		if !bytes.Equal(kafkatest.SetChecksum(slices.Clone(got)), got) {
+		if !bytes.Equal(fixture.SetChecksum(slices.Clone(got)), got) {
 			t.Error("the checksum is wrong")
 		}
 	})

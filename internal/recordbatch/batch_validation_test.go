@@ -8,7 +8,7 @@ import (
 	"math"
 	"testing"
 
-	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
 	"github.com/google/go-cmp/cmp"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -59,7 +59,7 @@ func maxBytes(n int) func(*Options)  { return func(r *Options) { r.MaxBytes = n 
 func version(v int16) func(*Options) { return func(r *Options) { r.Version = v } }
 
 func TestValidateIncompleteBatch(t *testing.T) {
-	two := kafkatest.NewBatch(kafkatest.SmallRecords(2))
+	two := fixture.NewBatch(fixture.SmallRecords(2))
 	runRejected(t, []rejectedTest{
 		{"null", nil, nil, notParsed(kerr.InvalidRecord, "the record set is null")},
 		{"empty", []byte{}, nil, notParsed(kerr.InvalidRecord, "the record set has no bytes")},
@@ -74,34 +74,34 @@ func TestValidateIncompleteBatch(t *testing.T) {
 }
 
 func TestValidateMagic(t *testing.T) {
-	valid := kafkatest.NewBatch(kafkatest.SmallRecords(1))
+	valid := fixture.NewBatch(fixture.SmallRecords(1))
 	runRejected(t, []rejectedTest{
-		{"0, of Kafka 0.8", kafkatest.Patch(valid, MagicOffset, 0), nil, notParsed(kerr.InvalidRecord, "magic 0 is not supported, only 2 (Kafka 0.11 and later)")},
-		{"1, of Kafka 0.10", kafkatest.Patch(valid, MagicOffset, 1), nil, notParsed(kerr.InvalidRecord, "magic 1 is not supported, only 2 (Kafka 0.11 and later)")},
-		{"3", kafkatest.Patch(valid, MagicOffset, 3), nil, notParsed(kerr.CorruptMessage, "magic 3 is not supported, only 2 (Kafka 0.11 and later)")},
-		{"9", kafkatest.Patch(valid, MagicOffset, 9), nil, notParsed(kerr.CorruptMessage, "magic 9 is not supported, only 2 (Kafka 0.11 and later)")},
-		{"-1", kafkatest.Patch(valid, MagicOffset, 0xff), nil, notParsed(kerr.CorruptMessage, "magic -1 is not supported, only 2 (Kafka 0.11 and later)")},
-		{"9 in half a batch", kafkatest.Patch(valid[:30], MagicOffset, 9), nil, notParsed(kerr.CorruptMessage, "magic 9 is not supported, only 2 (Kafka 0.11 and later)")},
+		{"0, of Kafka 0.8", fixture.Patch(valid, MagicOffset, 0), nil, notParsed(kerr.InvalidRecord, "magic 0 is not supported, only 2 (Kafka 0.11 and later)")},
+		{"1, of Kafka 0.10", fixture.Patch(valid, MagicOffset, 1), nil, notParsed(kerr.InvalidRecord, "magic 1 is not supported, only 2 (Kafka 0.11 and later)")},
+		{"3", fixture.Patch(valid, MagicOffset, 3), nil, notParsed(kerr.CorruptMessage, "magic 3 is not supported, only 2 (Kafka 0.11 and later)")},
+		{"9", fixture.Patch(valid, MagicOffset, 9), nil, notParsed(kerr.CorruptMessage, "magic 9 is not supported, only 2 (Kafka 0.11 and later)")},
+		{"-1", fixture.Patch(valid, MagicOffset, 0xff), nil, notParsed(kerr.CorruptMessage, "magic -1 is not supported, only 2 (Kafka 0.11 and later)")},
+		{"9 in half a batch", fixture.Patch(valid[:30], MagicOffset, 9), nil, notParsed(kerr.CorruptMessage, "magic 9 is not supported, only 2 (Kafka 0.11 and later)")},
 	})
 }
 
 func TestValidateLength(t *testing.T) {
-	one := kafkatest.NewBatch(kafkatest.SmallRecords(1)) // 81 bytes, 69 of them counted
+	one := fixture.NewBatch(fixture.SmallRecords(1)) // 81 bytes, 69 of them counted
 	runRejected(t, []rejectedTest{
-		{"4", kafkatest.Patch(one, LengthOffset, 0, 0, 0, 4), nil, notParsed(kerr.CorruptMessage, "the batch length is 4, less than a batch header")},
-		{"0", kafkatest.Patch(one, LengthOffset, 0, 0, 0, 0), nil, notParsed(kerr.CorruptMessage, "the batch length is 0, less than a batch header")},
-		{"-1", kafkatest.Patch(one, LengthOffset, 0xff, 0xff, 0xff, 0xff), nil, notParsed(kerr.CorruptMessage, "the batch length is -1, less than a batch header")},
-		{"the most negative", kafkatest.Patch(one, LengthOffset, 0x80, 0, 0, 0), nil, notParsed(kerr.CorruptMessage, "the batch length is -2147483648, less than a batch header")},
-		{"one less than a header", kafkatest.Patch(one, LengthOffset, 0, 0, 0, 48), nil, notParsed(kerr.CorruptMessage, "the batch length is 48, less than a batch header")},
-		{"one more than there is", kafkatest.Patch(one, LengthOffset, 0, 0, 0, byte(len(one)-11)), nil, notParsed(kerr.InvalidRecord, "the batch length is 70, but only 69 bytes follow it")},
-		{"2 GB", kafkatest.Patch(one, LengthOffset, 0x7f, 0xff, 0xff, 0xff), nil, notParsed(kerr.InvalidRecord, "the batch length is 2147483647, but only 69 bytes follow it")},
-		{"one less than there is", kafkatest.Patch(one, LengthOffset, 0, 0, 0, byte(len(one)-13)), nil,
+		{"4", fixture.Patch(one, LengthOffset, 0, 0, 0, 4), nil, notParsed(kerr.CorruptMessage, "the batch length is 4, less than a batch header")},
+		{"0", fixture.Patch(one, LengthOffset, 0, 0, 0, 0), nil, notParsed(kerr.CorruptMessage, "the batch length is 0, less than a batch header")},
+		{"-1", fixture.Patch(one, LengthOffset, 0xff, 0xff, 0xff, 0xff), nil, notParsed(kerr.CorruptMessage, "the batch length is -1, less than a batch header")},
+		{"the most negative", fixture.Patch(one, LengthOffset, 0x80, 0, 0, 0), nil, notParsed(kerr.CorruptMessage, "the batch length is -2147483648, less than a batch header")},
+		{"one less than a header", fixture.Patch(one, LengthOffset, 0, 0, 0, 48), nil, notParsed(kerr.CorruptMessage, "the batch length is 48, less than a batch header")},
+		{"one more than there is", fixture.Patch(one, LengthOffset, 0, 0, 0, byte(len(one)-11)), nil, notParsed(kerr.InvalidRecord, "the batch length is 70, but only 69 bytes follow it")},
+		{"2 GB", fixture.Patch(one, LengthOffset, 0x7f, 0xff, 0xff, 0xff), nil, notParsed(kerr.InvalidRecord, "the batch length is 2147483647, but only 69 bytes follow it")},
+		{"one less than there is", fixture.Patch(one, LengthOffset, 0, 0, 0, byte(len(one)-13)), nil,
 			notParsed(kerr.CorruptMessage, fmt.Sprintf("the batch has CRC-32C %x in its header, but its bytes have %08x", one[17:21], crc32.Checksum(one[21:len(one)-1], castagnoli)))},
 	})
 }
 
 func TestValidateSecondBatch(t *testing.T) {
-	one := kafkatest.NewBatch(kafkatest.SmallRecords(1))
+	one := fixture.NewBatch(fixture.SmallRecords(1))
 	followedBy := func(more []byte) []byte { return append(bytes.Clone(one), more...) }
 	second := func(n int) Error {
 		return notParsed(kerr.InvalidRecord, fmt.Sprintf("the record set holds more than one batch: %d bytes follow the first", n))
@@ -111,18 +111,18 @@ func TestValidateSecondBatch(t *testing.T) {
 	}
 	runRejected(t, []rejectedTest{
 		{"a batch", followedBy(one), nil, second(81)},
-		{"a batch with a wrong checksum", followedBy(kafkatest.Patch(one, CRCOffset, 0, 0, 0, 0)), nil, second(81)},
-		{"a batch of magic 1", followedBy(kafkatest.Patch(one, MagicOffset, 1)), nil, second(81)},
-		{"the smallest possible batch", followedBy(kafkatest.Patch(one[:26], LengthOffset, 0, 0, 0, 14)), nil, second(26)},
-		{"less than the smallest batch", followedBy(kafkatest.Patch(one[:26], LengthOffset, 0, 0, 0, 13)), nil, noBatch(26, "the batch length is 13, less than a batch header")},
+		{"a batch with a wrong checksum", followedBy(fixture.Patch(one, CRCOffset, 0, 0, 0, 0)), nil, second(81)},
+		{"a batch of magic 1", followedBy(fixture.Patch(one, MagicOffset, 1)), nil, second(81)},
+		{"the smallest possible batch", followedBy(fixture.Patch(one[:26], LengthOffset, 0, 0, 0, 14)), nil, second(26)},
+		{"less than the smallest batch", followedBy(fixture.Patch(one[:26], LengthOffset, 0, 0, 0, 13)), nil, noBatch(26, "the batch length is 13, less than a batch header")},
 		{"twelve zeros", followedBy(make([]byte, 12)), nil, noBatch(12, "the batch length is 0, less than a batch header")},
-		{"half a batch of magic 9", followedBy(kafkatest.Patch(one[:40], MagicOffset, 9)), nil, noBatch(40, "magic 9 is not supported, only 2 (Kafka 0.11 and later)")},
+		{"half a batch of magic 9", followedBy(fixture.Patch(one[:40], MagicOffset, 9)), nil, noBatch(40, "magic 9 is not supported, only 2 (Kafka 0.11 and later)")},
 	})
 }
 
 // An incomplete second batch is removed.
 func TestValidateTrailingBytes(t *testing.T) {
-	one := kafkatest.NewBatch(kafkatest.SmallRecords(1))
+	one := fixture.NewBatch(fixture.SmallRecords(1))
 	for name, more := range map[string][]byte{
 		"a byte":                        {0},
 		"11 bytes":                      bytes.Repeat([]byte{0xab}, 11),
@@ -143,7 +143,7 @@ func TestValidateTrailingBytes(t *testing.T) {
 }
 
 func TestValidateMaxBytes(t *testing.T) {
-	one := kafkatest.NewBatch(kafkatest.SmallRecords(1))
+	one := fixture.NewBatch(fixture.SmallRecords(1))
 	runRejected(t, []rejectedTest{
 		{"by one byte", one, maxBytes(len(one) - 1), notParsed(kerr.MessageTooLarge, "the batch has 81 bytes, and the topic's max.message.bytes is 80")},
 		{"with a limit of 0", one, maxBytes(0), notParsed(kerr.MessageTooLarge, "the batch has 81 bytes, and the topic's max.message.bytes is 0")},
@@ -155,17 +155,17 @@ func TestValidateMaxBytes(t *testing.T) {
 
 // Every single-bit error from the checksum on is detected.
 func TestValidateChecksum(t *testing.T) {
-	valid := kafkatest.NewBatch(kafkatest.SmallRecords(2), kafkatest.WithProducer(5, 1, 7))
+	valid := fixture.NewBatch(fixture.SmallRecords(2), fixture.WithProducer(5, 1, 7))
 	for at := 17; at < len(valid); at++ {
 		for bit := range 8 {
-			_, err := validate(kafkatest.Patch(valid, at, valid[at]^1<<bit), noLimits)
+			_, err := validate(fixture.Patch(valid, at, valid[at]^1<<bit), noLimits)
 			if err == nil || err.Code != kerr.CorruptMessage.Code || err.Parsed {
 				t.Fatalf("bit %d of byte %d flipped: %v, want a corrupt message", bit, at, err)
 			}
 		}
 	}
 	runRejected(t, []rejectedTest{
-		{"a checksum of zero", kafkatest.Patch(valid, CRCOffset, 0, 0, 0, 0), nil,
+		{"a checksum of zero", fixture.Patch(valid, CRCOffset, 0, 0, 0, 0), nil,
 			notParsed(kerr.CorruptMessage, fmt.Sprintf("the batch has CRC-32C 00000000 in its header, but its bytes have %x", valid[17:21]))},
 	})
 }
@@ -173,7 +173,7 @@ func TestValidateChecksum(t *testing.T) {
 // The leader epoch of the client has no meaning, because the broker overwrites it.
 func TestValidateLeaderEpoch(t *testing.T) {
 	for _, epoch := range []byte{0, 0xff, 0x7f} {
-		mustValidate(t, kafkatest.Patch(kafkatest.NewBatch(kafkatest.SmallRecords(1)), PartitionLeaderEpochOffset, epoch, epoch, epoch, epoch), noLimits)
+		mustValidate(t, fixture.Patch(fixture.NewBatch(fixture.SmallRecords(1)), PartitionLeaderEpochOffset, epoch, epoch, epoch, epoch), noLimits)
 	}
 }
 
@@ -184,75 +184,75 @@ func TestValidateHeader(t *testing.T) {
 	base := func(offset int64) func(*kmsg.RecordBatch) {
 		return func(b *kmsg.RecordBatch) { b.FirstOffset = offset }
 	}
-	two := kafkatest.SmallRecords(2)
+	two := fixture.SmallRecords(2)
 	runRejected(t, []rejectedTest{
-		{"base offset 77", kafkatest.NewBatch(two, base(77)), nil, rejected(kerr.InvalidRecord, "the base offset is 77, and a producer has to send 0")},
-		{"base offset -1", kafkatest.NewBatch(two, base(-1)), nil, rejected(kerr.InvalidRecord, "the base offset is -1, and a producer has to send 0")},
-		{"no records", kafkatest.NewBatch(nil), nil, rejected(kerr.InvalidRecord, "the record count is 0, and a batch needs at least 1 record")},
-		{"records, and a count of 0", kafkatest.NewBatch(two, counts(0, -1)), nil, rejected(kerr.InvalidRecord, "the record count is 0, and a batch needs at least 1 record")},
-		{"a negative count", kafkatest.NewBatch(two, counts(-2, -3)), nil, rejected(kerr.InvalidRecord, "the record count is -2, and a batch needs at least 1 record")},
-		{"the most negative count", kafkatest.NewBatch(two, counts(math.MinInt32, math.MaxInt32)), nil, rejected(kerr.InvalidRecord, "the record count is -2147483648, and a batch needs at least 1 record")},
-		{"a count too high", kafkatest.NewBatch(two, counts(5, 1)), nil, rejected(kerr.InvalidRecord, "the last offset delta is 1, but the record count is 5")},
-		{"a last offset delta too high", kafkatest.NewBatch(two, counts(2, 7)), nil, rejected(kerr.InvalidRecord, "the last offset delta is 7, but the record count is 2")},
-		{"a negative last offset delta", kafkatest.NewBatch(two, counts(2, -1)), nil, rejected(kerr.InvalidRecord, "the last offset delta is -1, but the record count is 2")},
-		{"a control batch", kafkatest.NewBatch(two, kafkatest.WithAttributes(0x20)), nil, rejected(kerr.InvalidRecord, "a producer cannot write control batches")},
-		{"a transactional control batch", kafkatest.NewBatch(two, kafkatest.WithAttributes(0x30), kafkatest.WithProducer(1, 0, 0)), nil, rejected(kerr.InvalidRecord, "a producer cannot write control batches")},
-		{"codec 5", kafkatest.NewBatch(two, kafkatest.WithAttributes(5)), nil, rejected(kerr.UnknownServerError, "compression type 5 is unknown, the highest is 4")},
-		{"codec 6", kafkatest.NewBatch(two, kafkatest.WithAttributes(6)), nil, rejected(kerr.UnknownServerError, "compression type 6 is unknown, the highest is 4")},
-		{"codec 7", kafkatest.NewBatch(two, kafkatest.WithAttributes(7)), nil, rejected(kerr.UnknownServerError, "compression type 7 is unknown, the highest is 4")},
-		{"zstd before Produce 7", kafkatest.NewBatch(two, kafkatest.WithAttributes(4)), version(6), notParsed(kerr.UnsupportedCompressionType, "zstd needs Produce version 7 or later, and this is version 6")},
+		{"base offset 77", fixture.NewBatch(two, base(77)), nil, rejected(kerr.InvalidRecord, "the base offset is 77, and a producer has to send 0")},
+		{"base offset -1", fixture.NewBatch(two, base(-1)), nil, rejected(kerr.InvalidRecord, "the base offset is -1, and a producer has to send 0")},
+		{"no records", fixture.NewBatch(nil), nil, rejected(kerr.InvalidRecord, "the record count is 0, and a batch needs at least 1 record")},
+		{"records, and a count of 0", fixture.NewBatch(two, counts(0, -1)), nil, rejected(kerr.InvalidRecord, "the record count is 0, and a batch needs at least 1 record")},
+		{"a negative count", fixture.NewBatch(two, counts(-2, -3)), nil, rejected(kerr.InvalidRecord, "the record count is -2, and a batch needs at least 1 record")},
+		{"the most negative count", fixture.NewBatch(two, counts(math.MinInt32, math.MaxInt32)), nil, rejected(kerr.InvalidRecord, "the record count is -2147483648, and a batch needs at least 1 record")},
+		{"a count too high", fixture.NewBatch(two, counts(5, 1)), nil, rejected(kerr.InvalidRecord, "the last offset delta is 1, but the record count is 5")},
+		{"a last offset delta too high", fixture.NewBatch(two, counts(2, 7)), nil, rejected(kerr.InvalidRecord, "the last offset delta is 7, but the record count is 2")},
+		{"a negative last offset delta", fixture.NewBatch(two, counts(2, -1)), nil, rejected(kerr.InvalidRecord, "the last offset delta is -1, but the record count is 2")},
+		{"a control batch", fixture.NewBatch(two, fixture.WithAttributes(0x20)), nil, rejected(kerr.InvalidRecord, "a producer cannot write control batches")},
+		{"a transactional control batch", fixture.NewBatch(two, fixture.WithAttributes(0x30), fixture.WithProducer(1, 0, 0)), nil, rejected(kerr.InvalidRecord, "a producer cannot write control batches")},
+		{"codec 5", fixture.NewBatch(two, fixture.WithAttributes(5)), nil, rejected(kerr.UnknownServerError, "compression type 5 is unknown, the highest is 4")},
+		{"codec 6", fixture.NewBatch(two, fixture.WithAttributes(6)), nil, rejected(kerr.UnknownServerError, "compression type 6 is unknown, the highest is 4")},
+		{"codec 7", fixture.NewBatch(two, fixture.WithAttributes(7)), nil, rejected(kerr.UnknownServerError, "compression type 7 is unknown, the highest is 4")},
+		{"zstd before Produce 7", fixture.NewBatch(two, fixture.WithAttributes(4)), version(6), notParsed(kerr.UnsupportedCompressionType, "zstd needs Produce version 7 or later, and this is version 6")},
 	})
 }
 
 func TestValidateProducer(t *testing.T) {
-	two := kafkatest.SmallRecords(2)
+	two := fixture.SmallRecords(2)
 	runRejected(t, []rejectedTest{
-		{"epoch -1", kafkatest.NewBatch(two, kafkatest.WithProducer(4, -1, 0)), nil, rejected(kerr.InvalidProducerEpoch, "producer 4 has epoch -1, and epochs begin at 0")},
-		{"epoch -2", kafkatest.NewBatch(two, kafkatest.WithProducer(4, -2, 0)), nil, rejected(kerr.InvalidProducerEpoch, "producer 4 has epoch -2, and epochs begin at 0")},
-		{"sequence -1", kafkatest.NewBatch(two, kafkatest.WithProducer(4, 0, -1)), nil, rejected(kerr.InvalidRecord, "producer 4 has sequence -1, and sequences begin at 0")},
-		{"sequence -5", kafkatest.NewBatch(two, kafkatest.WithProducer(0, 0, -5)), nil, rejected(kerr.InvalidRecord, "producer 0 has sequence -5, and sequences begin at 0")},
-		{"epoch and sequence -1", kafkatest.NewBatch(two, kafkatest.WithProducer(4, -1, -1)), nil, rejected(kerr.InvalidProducerEpoch, "producer 4 has epoch -1, and epochs begin at 0")},
+		{"epoch -1", fixture.NewBatch(two, fixture.WithProducer(4, -1, 0)), nil, rejected(kerr.InvalidProducerEpoch, "producer 4 has epoch -1, and epochs begin at 0")},
+		{"epoch -2", fixture.NewBatch(two, fixture.WithProducer(4, -2, 0)), nil, rejected(kerr.InvalidProducerEpoch, "producer 4 has epoch -2, and epochs begin at 0")},
+		{"sequence -1", fixture.NewBatch(two, fixture.WithProducer(4, 0, -1)), nil, rejected(kerr.InvalidRecord, "producer 4 has sequence -1, and sequences begin at 0")},
+		{"sequence -5", fixture.NewBatch(two, fixture.WithProducer(0, 0, -5)), nil, rejected(kerr.InvalidRecord, "producer 0 has sequence -5, and sequences begin at 0")},
+		{"epoch and sequence -1", fixture.NewBatch(two, fixture.WithProducer(4, -1, -1)), nil, rejected(kerr.InvalidProducerEpoch, "producer 4 has epoch -1, and epochs begin at 0")},
 	})
 }
 
 // If several checks fail, the error is that of Kafka's first check.
 func TestValidateOrder(t *testing.T) {
 	broken := func(edit ...func(*kmsg.RecordBatch)) []byte {
-		return kafkatest.Patch(kafkatest.NewBatch(kafkatest.SmallRecords(1), edit...), CRCOffset, 1, 2, 3, 4)
+		return fixture.Patch(fixture.NewBatch(fixture.SmallRecords(1), edit...), CRCOffset, 1, 2, 3, 4)
 	}
-	checksum := kafkatest.NewBatch(kafkatest.SmallRecords(1))[17:21]
+	checksum := fixture.NewBatch(fixture.SmallRecords(1))[17:21]
 	runRejected(t, []rejectedTest{
-		{"length before magic", kafkatest.Patch(kafkatest.NewBatch(kafkatest.SmallRecords(1)), LengthOffset, 0, 0, 0, 4, 0, 0, 0, 0, 9), nil, notParsed(kerr.CorruptMessage, "the batch length is 4, less than a batch header")},
+		{"length before magic", fixture.Patch(fixture.NewBatch(fixture.SmallRecords(1)), LengthOffset, 0, 0, 0, 4, 0, 0, 0, 0, 9), nil, notParsed(kerr.CorruptMessage, "the batch length is 4, less than a batch header")},
 		{"two batches before size", append(broken(), broken()...), maxBytes(50), notParsed(kerr.InvalidRecord, "the record set holds more than one batch: 81 bytes follow the first")},
 		{"size before checksum", broken(), maxBytes(50), notParsed(kerr.MessageTooLarge, "the batch has 81 bytes, and the topic's max.message.bytes is 50")},
 		{"checksum before base offset", broken(func(b *kmsg.RecordBatch) { b.FirstOffset = 1 }), nil,
 			notParsed(kerr.CorruptMessage, fmt.Sprintf("the batch has CRC-32C 01020304 in its header, but its bytes have %x", checksum))},
-		{"count before producer", kafkatest.NewBatch(nil, kafkatest.WithProducer(4, -1, -1)), nil, rejected(kerr.InvalidRecord, "the record count is 0, and a batch needs at least 1 record")},
-		{"producer before records", kafkatest.NewRawBatch(1, []byte{0xff}, kafkatest.WithProducer(4, -1, 0)), nil, rejected(kerr.InvalidProducerEpoch, "producer 4 has epoch -1, and epochs begin at 0")},
-		{"codec before producer", kafkatest.NewBatch(kafkatest.SmallRecords(1), kafkatest.WithAttributes(5), kafkatest.WithProducer(4, -1, 0)), nil, rejected(kerr.UnknownServerError, "compression type 5 is unknown, the highest is 4")},
+		{"count before producer", fixture.NewBatch(nil, fixture.WithProducer(4, -1, -1)), nil, rejected(kerr.InvalidRecord, "the record count is 0, and a batch needs at least 1 record")},
+		{"producer before records", fixture.NewRawBatch(1, []byte{0xff}, fixture.WithProducer(4, -1, 0)), nil, rejected(kerr.InvalidProducerEpoch, "producer 4 has epoch -1, and epochs begin at 0")},
+		{"codec before producer", fixture.NewBatch(fixture.SmallRecords(1), fixture.WithAttributes(5), fixture.WithProducer(4, -1, 0)), nil, rejected(kerr.UnknownServerError, "compression type 5 is unknown, the highest is 4")},
 	})
 }
 
 func TestValidateAccepted(t *testing.T) {
-	two := kafkatest.SmallRecords(2)
+	two := fixture.SmallRecords(2)
 	tests := []struct {
 		name string
 		raw  []byte
 		opts func(*Options)
 	}{
-		{"no producer: -1, -1, -1", kafkatest.NewBatch(two, kafkatest.WithProducer(-1, -1, -1)), nil},
-		{"no producer: -1, -1, 0 (kgo, sarama, aiokafka)", kafkatest.NewBatch(two, kafkatest.WithProducer(-1, -1, 0)), nil},
-		{"no producer: -1, 0, 0 (kafkajs, platformatic)", kafkatest.NewBatch(two, kafkatest.WithProducer(-1, 0, 0)), nil},
-		{"no producer: -7, -7, -7", kafkatest.NewBatch(two, kafkatest.WithProducer(-7, -7, -7)), nil},
-		{"a producer", kafkatest.NewBatch(two, kafkatest.WithProducer(0, 0, 0)), nil},
-		{"the highest numbers", kafkatest.NewBatch(two, kafkatest.WithProducer(math.MaxInt64, math.MaxInt16, math.MaxInt32)), nil},
-		{"sequences that wrap around", kafkatest.NewBatch(kafkatest.SmallRecords(4), kafkatest.WithProducer(1, 0, math.MaxInt32-1)), nil},
-		{"the transactional bit and no producer", kafkatest.NewBatch(two, kafkatest.WithAttributes(0x10)), nil},
-		{"a batch of a transaction", kafkatest.NewBatch(two, kafkatest.WithAttributes(0x10), kafkatest.WithProducer(4, 0, 0)), nil},
-		{"Produce 3", kafkatest.NewBatch(two), version(3)},
-		{"a record without key, value or headers", kafkatest.NewBatch(make([]kmsg.Record, 1)), nil},
-		{"no timestamps", kafkatest.NewBatch(two, func(b *kmsg.RecordBatch) { b.FirstTimestamp, b.MaxTimestamp = -1, -1 }), nil},
-		{"many records", kafkatest.NewBatch(kafkatest.SmallRecords(10_000)), nil},
+		{"no producer: -1, -1, -1", fixture.NewBatch(two, fixture.WithProducer(-1, -1, -1)), nil},
+		{"no producer: -1, -1, 0 (kgo, sarama, aiokafka)", fixture.NewBatch(two, fixture.WithProducer(-1, -1, 0)), nil},
+		{"no producer: -1, 0, 0 (kafkajs, platformatic)", fixture.NewBatch(two, fixture.WithProducer(-1, 0, 0)), nil},
+		{"no producer: -7, -7, -7", fixture.NewBatch(two, fixture.WithProducer(-7, -7, -7)), nil},
+		{"a producer", fixture.NewBatch(two, fixture.WithProducer(0, 0, 0)), nil},
+		{"the highest numbers", fixture.NewBatch(two, fixture.WithProducer(math.MaxInt64, math.MaxInt16, math.MaxInt32)), nil},
+		{"sequences that wrap around", fixture.NewBatch(fixture.SmallRecords(4), fixture.WithProducer(1, 0, math.MaxInt32-1)), nil},
+		{"the transactional bit and no producer", fixture.NewBatch(two, fixture.WithAttributes(0x10)), nil},
+		{"a batch of a transaction", fixture.NewBatch(two, fixture.WithAttributes(0x10), fixture.WithProducer(4, 0, 0)), nil},
+		{"Produce 3", fixture.NewBatch(two), version(3)},
+		{"a record without key, value or headers", fixture.NewBatch(make([]kmsg.Record, 1)), nil},
+		{"no timestamps", fixture.NewBatch(two, func(b *kmsg.RecordBatch) { b.FirstTimestamp, b.MaxTimestamp = -1, -1 }), nil},
+		{"many records", fixture.NewBatch(fixture.SmallRecords(10_000)), nil},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
@@ -266,7 +266,7 @@ func TestValidateAccepted(t *testing.T) {
 }
 
 func TestValidateResult(t *testing.T) {
-	raw := kafkatest.NewBatch(kafkatest.SmallRecords(3), kafkatest.WithProducer(77, 5, 9), kafkatest.WithAttributes(0x40), func(b *kmsg.RecordBatch) {
+	raw := fixture.NewBatch(fixture.SmallRecords(3), fixture.WithProducer(77, 5, 9), fixture.WithAttributes(0x40), func(b *kmsg.RecordBatch) {
 		b.PartitionLeaderEpoch = 4
 	})
 	got := mustValidate(t, raw, noLimits)
@@ -284,8 +284,8 @@ func TestValidateResult(t *testing.T) {
 func TestValidateCorrectsMaxTimestamp(t *testing.T) {
 	for name, wrong := range map[string]int64{"too low": 5, "too high": 1 << 50, "negative": -1} {
 		t.Run(name, func(t *testing.T) {
-			raw := kafkatest.NewBatch(kafkatest.SmallRecords(3), kafkatest.WithProducer(7, 0, 0), func(b *kmsg.RecordBatch) { b.MaxTimestamp = wrong })
-			want := kafkatest.NewBatch(kafkatest.SmallRecords(3), kafkatest.WithProducer(7, 0, 0))
+			raw := fixture.NewBatch(fixture.SmallRecords(3), fixture.WithProducer(7, 0, 0), func(b *kmsg.RecordBatch) { b.MaxTimestamp = wrong })
+			want := fixture.NewBatch(fixture.SmallRecords(3), fixture.WithProducer(7, 0, 0))
 			if got := mustValidate(t, raw, noLimits); !bytes.Equal(got.Raw, want) {
 				t.Errorf("the batch is %x, want %x", got.Raw, want)
 			}
@@ -296,18 +296,18 @@ func TestValidateCorrectsMaxTimestamp(t *testing.T) {
 
 // Validate clears the LogAppendTime bit, because only the topic can set it.
 func TestValidateClearsLogAppendTime(t *testing.T) {
-	raw := kafkatest.NewBatch(kafkatest.SmallRecords(3), kafkatest.WithAttributes(0x08), func(b *kmsg.RecordBatch) { b.MaxTimestamp = 5 })
-	if got := mustValidate(t, raw, noLimits); !bytes.Equal(got.Raw, kafkatest.NewBatch(kafkatest.SmallRecords(3))) {
+	raw := fixture.NewBatch(fixture.SmallRecords(3), fixture.WithAttributes(0x08), func(b *kmsg.RecordBatch) { b.MaxTimestamp = 5 })
+	if got := mustValidate(t, raw, noLimits); !bytes.Equal(got.Raw, fixture.NewBatch(fixture.SmallRecords(3))) {
 		t.Errorf("the batch is %x", got.Raw)
 	}
 }
 
 func TestParseHeader(t *testing.T) {
-	raw := kafkatest.NewBatch(kafkatest.SmallRecords(2), kafkatest.WithProducer(4, 5, 6), kafkatest.WithAttributes(7), func(b *kmsg.RecordBatch) { b.NumRecords = -9 })
-	raw = kafkatest.Patch(raw, CRCOffset, 0, 0, 0, 0)
+	raw := fixture.NewBatch(fixture.SmallRecords(2), fixture.WithProducer(4, 5, 6), fixture.WithAttributes(7), func(b *kmsg.RecordBatch) { b.NumRecords = -9 })
+	raw = fixture.Patch(raw, CRCOffset, 0, 0, 0, 0)
 	for name, set := range map[string][]byte{
 		"alone":              raw,
-		"before another":     append(bytes.Clone(raw), kafkatest.NewBatch(kafkatest.SmallRecords(1))...),
+		"before another":     append(bytes.Clone(raw), fixture.NewBatch(fixture.SmallRecords(1))...),
 		"before half of one": append(bytes.Clone(raw), raw[:30]...),
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -356,7 +356,7 @@ func checkUnchanged(t *testing.T, b Batch, sent []byte) {
 	want := bytes.Clone(sent[:len(b.Raw)])
 	want[AttributesOffset+1] &^= appendTimeBit
 	binary.BigEndian.PutUint64(want[MaxTimestampOffset:], uint64(b.MaxTimestamp))
-	kafkatest.SetChecksum(want)
+	fixture.SetChecksum(want)
 	if !bytes.Equal(b.Raw, want) {
 		t.Errorf("the batch is %x, want %x", b.Raw, want)
 	}

@@ -5,14 +5,14 @@ import (
 	"testing"
 	"time"
 
-	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
 )
 
 // BenchmarkValidateRelativeToChecksum compares the time of Validate with that of the checksum
 // alone, which every broker has to compute. Both run alternately, so that other load on the
 // machine affects both.
 func BenchmarkValidateRelativeToChecksum(b *testing.B) {
-	raw := kafkatest.NewBatch(kafkatest.SizedRecords(100, 1000), kafkatest.WithProducer(1, 0, 0))
+	raw := fixture.NewBatch(fixture.SizedRecords(100, 1000), fixture.WithProducer(1, 0, 0))
 	var validating, summing time.Duration
 	sum := uint32(0)
 	var batch Batch
@@ -37,13 +37,13 @@ func BenchmarkValidate(b *testing.B) {
 		name string
 		raw  []byte
 	}{
-		{"100 x 1 kB", kafkatest.NewBatch(kafkatest.SizedRecords(100, 1000), kafkatest.WithProducer(1, 0, 0))},
-		{"1 x 100 B", kafkatest.NewBatch(kafkatest.SizedRecords(1, 100), kafkatest.WithProducer(1, 0, 0))},
-		{"10000 x 10 B", kafkatest.NewBatch(kafkatest.SizedRecords(10_000, 10), kafkatest.WithProducer(1, 0, 0))},
-		{"100 x 1 kB, gzip", kafkatest.NewBatch(kafkatest.SizedRecords(100, 1000), kafkatest.WithCodec(kafkatest.Gzip))},
-		{"100 x 1 kB, snappy", kafkatest.NewBatch(kafkatest.SizedRecords(100, 1000), kafkatest.WithCodec(kafkatest.Snappy))},
-		{"100 x 1 kB, lz4", kafkatest.NewBatch(kafkatest.SizedRecords(100, 1000), kafkatest.WithCodec(kafkatest.LZ4))},
-		{"100 x 1 kB, zstd", kafkatest.NewBatch(kafkatest.SizedRecords(100, 1000), kafkatest.WithCodec(kafkatest.Zstd))},
+		{"100 x 1 kB", fixture.NewBatch(fixture.SizedRecords(100, 1000), fixture.WithProducer(1, 0, 0))},
+		{"1 x 100 B", fixture.NewBatch(fixture.SizedRecords(1, 100), fixture.WithProducer(1, 0, 0))},
+		{"10000 x 10 B", fixture.NewBatch(fixture.SizedRecords(10_000, 10), fixture.WithProducer(1, 0, 0))},
+		{"100 x 1 kB, gzip", fixture.NewBatch(fixture.SizedRecords(100, 1000), fixture.WithCodec(fixture.Gzip))},
+		{"100 x 1 kB, snappy", fixture.NewBatch(fixture.SizedRecords(100, 1000), fixture.WithCodec(fixture.Snappy))},
+		{"100 x 1 kB, lz4", fixture.NewBatch(fixture.SizedRecords(100, 1000), fixture.WithCodec(fixture.LZ4))},
+		{"100 x 1 kB, zstd", fixture.NewBatch(fixture.SizedRecords(100, 1000), fixture.WithCodec(fixture.Zstd))},
 	} {
 		b.Run(bb.name, func(b *testing.B) {
 			b.SetBytes(int64(len(bb.raw)))
@@ -60,7 +60,7 @@ func BenchmarkValidate(b *testing.B) {
 
 // BenchmarkChecksum measures the part of BenchmarkValidate that computes the checksum.
 func BenchmarkChecksum(b *testing.B) {
-	raw := kafkatest.NewBatch(kafkatest.SizedRecords(100, 1000), kafkatest.WithProducer(1, 0, 0))
+	raw := fixture.NewBatch(fixture.SizedRecords(100, 1000), fixture.WithProducer(1, 0, 0))
 	b.SetBytes(int64(len(raw)))
 	sum := uint32(0)
 	for b.Loop() {
@@ -70,7 +70,7 @@ func BenchmarkChecksum(b *testing.B) {
 }
 
 func BenchmarkEach(b *testing.B) {
-	raw := kafkatest.NewBatch(kafkatest.SizedRecords(100, 1000), kafkatest.WithProducer(1, 0, 0))
+	raw := fixture.NewBatch(fixture.SizedRecords(100, 1000), fixture.WithProducer(1, 0, 0))
 	b.SetBytes(int64(len(raw)))
 	b.ReportAllocs()
 	for b.Loop() {

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
 	"github.com/google/go-cmp/cmp"
 	"github.com/klauspost/compress/gzip"
 	"github.com/klauspost/compress/snappy"
@@ -50,9 +50,9 @@ func maxAllocated(limit int) int64 { return 5*int64(limit) + 24<<20 }
 func TestValidateBomb(t *testing.T) {
 	for _, b := range bombs() {
 		t.Run(fmt.Sprintf("%s of %d kB", b.name, len(b.compressed)>>10), func(t *testing.T) {
-			raw := kafkatest.NewRawBatch(1, b.compressed, kafkatest.WithAttributes(b.bits))
+			raw := fixture.NewRawBatch(1, b.compressed, fixture.WithAttributes(b.bits))
 			runtime.GC()
-			kafkatest.CheckAllocated(t, maxAllocated(MaxDecompressed), func() {
+			fixture.CheckAllocated(t, maxAllocated(MaxDecompressed), func() {
 				_, err := validate(raw, noLimits)
 				checkError(t, err, "cannot decompress the records: they are larger than the limit of 67108864 bytes")
 			})
@@ -74,8 +74,8 @@ func TestEachBomb(t *testing.T) {
 	const limit = 1 << 20
 	for _, b := range bombs() {
 		t.Run(b.name, func(t *testing.T) {
-			raw := kafkatest.NewRawBatch(1, b.compressed, kafkatest.WithAttributes(b.bits))
-			kafkatest.CheckAllocated(t, maxAllocated(limit), func() {
+			raw := fixture.NewRawBatch(1, b.compressed, fixture.WithAttributes(b.bits))
+			fixture.CheckAllocated(t, maxAllocated(limit), func() {
 				err := Each(raw, limit, func(Record) error { return nil })
 				want := "cannot decompress the records: they are larger than the limit of 1048576 bytes"
 				if err == nil || err.Error() != want {
@@ -87,10 +87,10 @@ func TestEachBomb(t *testing.T) {
 }
 
 func TestEachLimit(t *testing.T) {
-	records := kafkatest.SizedRecords(10, 1000)
-	plain := kafkatest.EncodeRecords(records...)
-	for _, c := range kafkatest.Codecs[1:] {
-		raw := kafkatest.NewBatch(records, kafkatest.WithCodec(c))
+	records := fixture.SizedRecords(10, 1000)
+	plain := fixture.EncodeRecords(records...)
+	for _, c := range fixture.Codecs[1:] {
+		raw := fixture.NewBatch(records, fixture.WithCodec(c))
 		for limit, fits := range map[int]bool{len(plain): true, len(plain) - 1: false, 1: false, 0: false, len(plain) + 1: true} {
 			err := Each(raw, limit, func(Record) error { return nil })
 			if (err == nil) != fits {
@@ -103,7 +103,7 @@ func TestEachLimit(t *testing.T) {
 // All connections together use a limited number of buffers.
 func TestScanConcurrencyLimit(t *testing.T) {
 	most := cap(decompressPools[0].shared)
-	raw := kafkatest.NewBatch(kafkatest.SmallRecords(1), kafkatest.WithCodec(kafkatest.Gzip))
+	raw := fixture.NewBatch(fixture.SmallRecords(1), fixture.WithCodec(fixture.Gzip))
 	inside, release := make(chan struct{}, 3*most), make(chan struct{})
 	var readers sync.WaitGroup
 	for range 3 * most {

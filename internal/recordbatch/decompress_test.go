@@ -9,7 +9,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
 	"github.com/klauspost/compress/gzip"
 	"github.com/klauspost/compress/s2"
 	"github.com/klauspost/compress/snappy"
@@ -33,9 +33,9 @@ func TestDecompressFranzGo(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			for _, records := range [][]kmsg.Record{kafkatest.SmallRecords(1), kafkatest.SmallRecords(1000), kafkatest.SizedRecords(100, 1000), kafkatest.SizedRecords(1, 1_000_000)} {
-				compressed, codec := compressor.Compress(new(bytes.Buffer), kafkatest.EncodeRecords(records...))
-				raw := kafkatest.NewRawBatch(int32(len(records)), compressed, kafkatest.WithAttributes(int16(codec)))
+			for _, records := range [][]kmsg.Record{fixture.SmallRecords(1), fixture.SmallRecords(1000), fixture.SizedRecords(100, 1000), fixture.SizedRecords(1, 1_000_000)} {
+				compressed, codec := compressor.Compress(new(bytes.Buffer), fixture.EncodeRecords(records...))
+				raw := fixture.NewRawBatch(int32(len(records)), compressed, fixture.WithAttributes(int16(codec)))
 				mustValidate(t, raw, noLimits)
 			}
 		})
@@ -43,10 +43,10 @@ func TestDecompressFranzGo(t *testing.T) {
 }
 
 // encodings returns the variants in which clients write the compression types.
-func encodings() []kafkatest.Codec {
-	var all []kafkatest.Codec
+func encodings() []fixture.Codec {
+	var all []fixture.Codec
 	add := func(name string, bits int16, compress func([]byte) []byte) {
-		all = append(all, kafkatest.Codec{Name: name, Bits: bits, Compress: compress})
+		all = append(all, fixture.Codec{Name: name, Bits: bits, Compress: compress})
 	}
 	for _, level := range []int{gzip.HuffmanOnly, gzip.NoCompression, gzip.BestSpeed, gzip.BestCompression} {
 		add(fmt.Sprintf("gzip level %d", level), 1, func(b []byte) []byte { return gzipLevel(b, level) })
@@ -81,8 +81,8 @@ func encodings() []kafkatest.Codec {
 func TestDecompressEncodings(t *testing.T) {
 	for _, c := range encodings() {
 		t.Run(c.Name, func(t *testing.T) {
-			for _, records := range [][]kmsg.Record{kafkatest.SmallRecords(1), kafkatest.SizedRecords(100, 1000), kafkatest.SizedRecords(3, 100_000)} {
-				mustValidate(t, kafkatest.NewBatch(records, kafkatest.WithCodec(c)), noLimits)
+			for _, records := range [][]kmsg.Record{fixture.SmallRecords(1), fixture.SizedRecords(100, 1000), fixture.SizedRecords(3, 100_000)} {
+				mustValidate(t, fixture.NewBatch(records, fixture.WithCodec(c)), noLimits)
 			}
 		})
 	}
@@ -100,21 +100,21 @@ func checkCannotDecompress(t *testing.T, raw []byte) {
 }
 
 func TestDecompressDamaged(t *testing.T) {
-	plain := kafkatest.EncodeRecords(kafkatest.SizedRecords(10, 1000)...)
-	for _, c := range kafkatest.Codecs[1:] {
+	plain := fixture.EncodeRecords(fixture.SizedRecords(10, 1000)...)
+	for _, c := range fixture.Codecs[1:] {
 		compressed := c.Compress(plain)
 		for name, broken := range map[string][]byte{
 			"nothing":                nil,
 			"one byte":               compressed[:1],
-			"another beginning":      kafkatest.Patch(compressed, 0, ^compressed[0], ^compressed[1]),
-			"the middle overwritten": kafkatest.Patch(compressed, len(compressed)/2, bytes.Repeat([]byte{0xff}, 64)...),
+			"another beginning":      fixture.Patch(compressed, 0, ^compressed[0], ^compressed[1]),
+			"the middle overwritten": fixture.Patch(compressed, len(compressed)/2, bytes.Repeat([]byte{0xff}, 64)...),
 			"half":                   compressed[:len(compressed)/2],
 			"the last byte missing":  compressed[:len(compressed)-1],
 			"a byte after":           append(bytes.Clone(compressed), 0x55),
 			"random bytes":           []byte(strings.Repeat("\x9c\x11\xe4\x07", 50)),
 		} {
 			t.Run(c.Name+", "+name, func(t *testing.T) {
-				_, err := validate(kafkatest.NewRawBatch(10, broken, kafkatest.WithAttributes(c.Bits)), noLimits)
+				_, err := validate(fixture.NewRawBatch(10, broken, fixture.WithAttributes(c.Bits)), noLimits)
 				if err == nil || !err.Parsed || err.Code != kerr.InvalidRecord.Code && err.Code != kerr.UnknownServerError.Code {
 					t.Errorf("got %+v, want an error of the records", err)
 				}
@@ -124,7 +124,7 @@ func TestDecompressDamaged(t *testing.T) {
 }
 
 func TestDecompressSnappyWrongLength(t *testing.T) {
-	block := snappy.Encode(nil, kafkatest.EncodeRecords(kafkatest.SmallRecords(1)...))
+	block := snappy.Encode(nil, fixture.EncodeRecords(fixture.SmallRecords(1)...))
 	mark := xerialBlocks(nil, 1)
 	uvarint := func(n uint64) []byte { return binary.AppendUvarint(nil, n) }
 	for name, compressed := range map[string][]byte{
@@ -140,8 +140,8 @@ func TestDecompressSnappyWrongLength(t *testing.T) {
 		"a block in a frame with a length of 4 GB":  append(append(bytes.Clone(mark), 0, 0, 0, 6), append(uvarint(1<<32-1), 0)...),
 	} {
 		t.Run(name, func(t *testing.T) {
-			raw := kafkatest.NewRawBatch(1, compressed, kafkatest.WithAttributes(codecSnappy))
-			kafkatest.CheckAllocated(t, 2<<20, func() { checkCannotDecompress(t, raw) })
+			raw := fixture.NewRawBatch(1, compressed, fixture.WithAttributes(codecSnappy))
+			fixture.CheckAllocated(t, 2<<20, func() { checkCannotDecompress(t, raw) })
 		})
 	}
 }
@@ -150,7 +150,7 @@ func TestDecompressSnappyWrongLength(t *testing.T) {
 func TestDecompressS2(t *testing.T) {
 	value := strings.Repeat("abcdefgh", 100)
 	value = value[:400] + "X" + value[400:] + "Y" + value
-	plain := kafkatest.EncodeRecords(kafkatest.Values(value)...)
+	plain := fixture.EncodeRecords(fixture.Values(value)...)
 	//lint:ignore SA1019 the test needs a block that only S2 can read
 	compressed := s2.EncodeBest(nil, plain)
 	if got, err := s2.Decode(nil, compressed); err != nil || !bytes.Equal(got, plain) {
@@ -159,16 +159,16 @@ func TestDecompressS2(t *testing.T) {
 	if _, err := snappy.DecodeStrict(nil, compressed); err == nil {
 		t.Fatal("the block uses no S2 extension")
 	}
-	checkCannotDecompress(t, kafkatest.NewRawBatch(1, compressed, kafkatest.WithAttributes(codecSnappy)))
+	checkCannotDecompress(t, fixture.NewRawBatch(1, compressed, fixture.WithAttributes(codecSnappy)))
 }
 
 // Large windows take no memory.
 func TestDecompressZstdWindow(t *testing.T) {
-	plain := kafkatest.EncodeRecords(kafkatest.SizedRecords(100, 1000)...)
+	plain := fixture.EncodeRecords(fixture.SizedRecords(100, 1000)...)
 	for window, valid := range map[int]bool{1 << 20: true, 8 << 20: true, maxZstdWindow: true, 2 * maxZstdWindow: false} {
 		compressed := zstdStream(plain, zstd.WithWindowSize(window))
-		raw := kafkatest.NewRawBatch(100, compressed, kafkatest.WithAttributes(codecZstd))
-		kafkatest.CheckAllocated(t, 8<<20, func() {
+		raw := fixture.NewRawBatch(100, compressed, fixture.WithAttributes(codecZstd))
+		fixture.CheckAllocated(t, 8<<20, func() {
 			if valid {
 				mustValidate(t, raw, noLimits)
 			} else {
@@ -185,8 +185,8 @@ func TestDecompressZstdContentSize(t *testing.T) {
 		return append(binary.LittleEndian.AppendUint64(f, size), 1, 0, 0)
 	}
 	for _, size := range []uint64{16 << 20, MaxDecompressed, MaxDecompressed + 1, 1 << 40, 1<<64 - 1} {
-		raw := kafkatest.NewRawBatch(1, frame(size), kafkatest.WithAttributes(codecZstd))
-		kafkatest.CheckAllocated(t, maxAllocated(MaxDecompressed), func() {
+		raw := fixture.NewRawBatch(1, frame(size), fixture.WithAttributes(codecZstd))
+		fixture.CheckAllocated(t, maxAllocated(MaxDecompressed), func() {
 			if _, err := validate(raw, noLimits); err == nil || !strings.HasPrefix(err.Problem, "cannot decompress the records: ") {
 				t.Errorf("got %+v, want an error from decompression", err)
 			}
@@ -196,15 +196,15 @@ func TestDecompressZstdContentSize(t *testing.T) {
 
 // A batch that does not fit into a buffer is decompressed again into a larger one.
 func TestDecompressSizes(t *testing.T) {
-	codecs := append([]kafkatest.Codec{
+	codecs := append([]fixture.Codec{
 		{Name: "zstd of unknown size", Bits: codecZstd, Compress: func(b []byte) []byte { return zstdStream(b) }},
-	}, kafkatest.Codecs[1:]...)
+	}, fixture.Codecs[1:]...)
 	for _, pool := range decompressPools {
 		for _, over := range []int{-30, 0, 30, 200_000} {
 			value := make([]byte, pool.size+over-12) // a record takes 12 more, or 11
-			records := kafkatest.EncodeRecords(kmsg.Record{Value: value})
+			records := fixture.EncodeRecords(kmsg.Record{Value: value})
 			for _, c := range codecs {
-				_, err := validate(kafkatest.NewRawBatch(1, c.Compress(records), kafkatest.WithAttributes(c.Bits)), noLimits)
+				_, err := validate(fixture.NewRawBatch(1, c.Compress(records), fixture.WithAttributes(c.Bits)), noLimits)
 				if fits := len(records) <= MaxDecompressed; (err == nil) != fits {
 					t.Errorf("%s of %d bytes: %v, want it to fit: %v", c.Name, len(records), err, fits)
 				}
@@ -215,12 +215,12 @@ func TestDecompressSizes(t *testing.T) {
 
 // Concurrent large batches wait for a single buffer.
 func TestDecompressLargeConcurrently(t *testing.T) {
-	raw := kafkatest.NewBatch(kafkatest.SizedRecords(1, 9<<20), kafkatest.WithCodec(kafkatest.Zstd))
+	raw := fixture.NewBatch(fixture.SizedRecords(1, 9<<20), fixture.WithCodec(fixture.Zstd))
 	if _, err := validate(bytes.Clone(raw), noLimits); err != nil { // allocates the buffers
 		t.Fatal(err)
 	}
 	const many = 20
-	kafkatest.CheckAllocated(t, int64(8<<20*runtime.GOMAXPROCS(0)+16<<20), func() {
+	fixture.CheckAllocated(t, int64(8<<20*runtime.GOMAXPROCS(0)+16<<20), func() {
 		var producers sync.WaitGroup
 		for range many {
 			producers.Go(func() {

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
 	"github.com/twmb/franz-go/pkg/kbin"
 )
 
@@ -23,22 +23,22 @@ func repaired(raw []byte) []byte {
 	clear(raw[:8])
 	binary.BigEndian.PutUint32(raw[8:], uint32(len(raw)-PrefixSize))
 	raw[16] = 2
-	return kafkatest.SetChecksum(raw)
+	return fixture.SetChecksum(raw)
 }
 
 func addBatches(f *testing.F) {
 	f.Add([]byte(nil))
 	f.Add(make([]byte, 61))
-	f.Add(kafkatest.NewBatch(kafkatest.SmallRecords(3), kafkatest.WithProducer(7, 0, 0)))
+	f.Add(fixture.NewBatch(fixture.SmallRecords(3), fixture.WithProducer(7, 0, 0)))
 	for _, r := range invalidRecords() {
-		f.Add(kafkatest.NewRawBatch(r.count, r.records))
+		f.Add(fixture.NewRawBatch(r.count, r.records))
 	}
-	for _, c := range kafkatest.Codecs {
-		raw := kafkatest.NewBatch(kafkatest.SmallRecords(5), kafkatest.WithCodec(c))
+	for _, c := range fixture.Codecs {
+		raw := fixture.NewBatch(fixture.SmallRecords(5), fixture.WithCodec(c))
 		f.Add(raw)
-		f.Add(kafkatest.NewRawBatch(5, raw[HeaderSize:HeaderSize+10], kafkatest.WithAttributes(c.Bits)))
+		f.Add(fixture.NewRawBatch(5, raw[HeaderSize:HeaderSize+10], fixture.WithAttributes(c.Bits)))
 	}
-	f.Add(kafkatest.NewRawBatch(5, zstdStream(kafkatest.EncodeRecords(kafkatest.SmallRecords(5)...)), kafkatest.WithAttributes(codecZstd)))
+	f.Add(fixture.NewRawBatch(5, zstdStream(fixture.EncodeRecords(fixture.SmallRecords(5)...)), fixture.WithAttributes(codecZstd)))
 	for _, raw := range clientBatches(f) {
 		f.Add(raw)
 	}
@@ -81,7 +81,7 @@ func FuzzValidate(f *testing.F) {
 			before := bytes.Clone(set)
 			var b Batch
 			var err *Error
-			cost := kafkatest.Allocated(func() { b, err = validate(set, noLimits) })
+			cost := fixture.Allocated(func() { b, err = validate(set, noLimits) })
 			if most := maxAllocated(MaxDecompressed); cost > most {
 				t.Errorf("a batch of %d bytes took %d, want %d at most", len(set), cost, most)
 			}
@@ -129,7 +129,7 @@ func FuzzEach(f *testing.F) {
 		for _, set := range [][]byte{raw, repaired(raw)} {
 			before := bytes.Clone(set)
 			total := 0
-			cost := kafkatest.Allocated(func() {
+			cost := fixture.Allocated(func() {
 				Each(set, limit, func(r Record) error { //nolint:errcheck // any will do
 					total += len(r.Key) + len(r.Value)
 					for _, h := range r.Headers {
@@ -156,8 +156,8 @@ func FuzzEach(f *testing.F) {
 // memory.
 func FuzzDecompress(f *testing.F) {
 	const limit = 64 << 10
-	plain := kafkatest.EncodeRecords(kafkatest.SmallRecords(20)...)
-	for _, c := range kafkatest.Codecs {
+	plain := fixture.EncodeRecords(fixture.SmallRecords(20)...)
+	for _, c := range fixture.Codecs {
 		f.Add(c.Bits, c.Compress(plain))
 		f.Add(c.Bits, c.Compress(plain)[:10])
 		f.Add(c.Bits, c.Compress(make([]byte, limit)))
@@ -169,7 +169,7 @@ func FuzzDecompress(f *testing.F) {
 	f.Add(int16(codecSnappy), append(kbin.AppendUvarint(nil, 1<<31), 0))
 	f.Add(int16(codecZstd), zstdStream(plain))
 	f.Fuzz(func(t *testing.T, codec int16, compressed []byte) {
-		cost := kafkatest.Allocated(func() {
+		cost := fixture.Allocated(func() {
 			withDecompressed(codec&codecBits, compressed, limit, true, func(out []byte) error { //nolint:errcheck // any will do
 				if len(out) > limit {
 					t.Errorf("%d bytes were decompressed from %d, want at most %d", len(out), len(compressed), limit)

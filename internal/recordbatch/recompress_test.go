@@ -7,7 +7,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
 	"github.com/google/go-cmp/cmp"
 	"github.com/klauspost/compress/gzip"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -22,10 +22,10 @@ func compressAs(codec int16, level int) Options {
 }
 
 func TestRecompress(t *testing.T) {
-	for _, to := range kafkatest.Codecs {
-		for _, from := range kafkatest.Codecs {
+	for _, to := range fixture.Codecs {
+		for _, from := range fixture.Codecs {
 			t.Run(fmt.Sprintf("%s to %s", from.Name, to.Name), func(t *testing.T) {
-				raw := kafkatest.NewBatch(kafkatest.SizedRecords(100, 1000), kafkatest.WithCodec(from))
+				raw := fixture.NewBatch(fixture.SizedRecords(100, 1000), fixture.WithCodec(from))
 				want, err := readAll(raw, 1<<20)
 				if err != nil {
 					t.Fatal(err)
@@ -66,7 +66,7 @@ func TestRecompressNormalizes(t *testing.T) {
 		f = append(f, varint(offset)...)
 		return withLength(append(f, bytes.Join([][]byte{varint(1, 'k'), varint(1, 'v'), varint(1, 2, 'h', 1)}, nil)...))
 	}
-	odd := kafkatest.NewRawBatch(2, slices.Concat(fields(9, 5, 0), fields(3, 2, 1)), kafkatest.WithProducer(7, 3, 9), kafkatest.WithAttributes(0x40c0))
+	odd := fixture.NewRawBatch(2, slices.Concat(fields(9, 5, 0), fields(3, 2, 1)), fixture.WithProducer(7, 3, 9), fixture.WithAttributes(0x40c0))
 	opts := compressAs(codecZstd, 3)
 	b, err := validate(odd, opts)
 	if err != nil {
@@ -76,7 +76,7 @@ func TestRecompressNormalizes(t *testing.T) {
 	if b, err = validate(b.Raw, opts); err != nil {
 		t.Fatal(err)
 	}
-	want := kafkatest.NewRawBatch(2, slices.Concat(fields(0, 0, 0), fields(0, -3, 1)), kafkatest.WithProducer(7, 3, 9), func(b *kmsg.RecordBatch) {
+	want := fixture.NewRawBatch(2, slices.Concat(fields(0, 0, 0), fields(0, -3, 1)), fixture.WithProducer(7, 3, 9), func(b *kmsg.RecordBatch) {
 		b.FirstTimestamp, b.MaxTimestamp = 1_000_005, 1_000_005
 	})
 	if diff := cmp.Diff(want, b.Raw); diff != "" {
@@ -85,8 +85,8 @@ func TestRecompressNormalizes(t *testing.T) {
 }
 
 func TestRecompressLevels(t *testing.T) {
-	records := kafkatest.SizedRecords(10, 10_000)
-	want, err := readAll(kafkatest.NewBatch(records), 0)
+	records := fixture.SizedRecords(10, 10_000)
+	want, err := readAll(fixture.NewBatch(records), 0)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -95,7 +95,7 @@ func TestRecompressLevels(t *testing.T) {
 		codecZstd: {-131072, -1, 0, 1, 3, 10, 22},
 	} {
 		for _, level := range levels {
-			b, bad := validate(kafkatest.NewBatch(records), compressAs(codec, level))
+			b, bad := validate(fixture.NewBatch(records), compressAs(codec, level))
 			if bad != nil {
 				t.Fatalf("codec %d, level %d: %v", codec, level, bad)
 			}
@@ -106,7 +106,7 @@ func TestRecompressLevels(t *testing.T) {
 
 // max.message.bytes limits the batch both as it is sent and as it is stored.
 func TestRecompressTooLarge(t *testing.T) {
-	plain := kafkatest.NewBatch([]kmsg.Record{{Value: make([]byte, 100_000)}})
+	plain := fixture.NewBatch([]kmsg.Record{{Value: make([]byte, 100_000)}})
 	small, err := validate(plain, compressAs(codecGzip, gzip.BestCompression))
 	if err != nil {
 		t.Fatal(err)

@@ -5,7 +5,7 @@ import (
 	"math"
 	"testing"
 
-	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
 	"github.com/twmb/franz-go/pkg/kbin"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -89,11 +89,11 @@ func invalidRecords() []invalidRecordsTest {
 }
 
 func TestInvalidRecords(t *testing.T) {
-	for _, c := range kafkatest.Codecs {
+	for _, c := range fixture.Codecs {
 		t.Run(c.Name, func(t *testing.T) {
 			var tests []rejectedTest
 			for _, r := range invalidRecords() {
-				raw := kafkatest.NewRawBatch(r.count, r.records, kafkatest.WithCodec(c))
+				raw := fixture.NewRawBatch(r.count, r.records, fixture.WithCodec(c))
 				tests = append(tests, rejectedTest{name: r.name, raw: raw, want: rejected(kerr.InvalidRecord, r.problem)})
 				if err := Each(raw, 1<<20, func(Record) error { return nil }); err == nil || err.Error() != r.problem {
 					t.Errorf("%s: the error of Each is %v, want %s", r.name, err, r.problem)
@@ -120,7 +120,7 @@ func TestValidateUnusualRecords(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			mustValidate(t, kafkatest.NewRawBatch(1, withLength(tt.fields)), noLimits)
+			mustValidate(t, fixture.NewRawBatch(1, withLength(tt.fields)), noLimits)
 		})
 	}
 }
@@ -141,14 +141,14 @@ func TestValidateMaxTimestamp(t *testing.T) {
 		{"far apart", []int64{0, 1 << 40, 1 << 41}, 2},
 	}
 	for _, tt := range tests {
-		for _, codec := range kafkatest.Codecs {
+		for _, codec := range fixture.Codecs {
 			t.Run(tt.name+" "+codec.Name, func(t *testing.T) {
 				const first = 1_700_000_000_000
 				records := make([]kmsg.Record, len(tt.deltas))
 				for i, d := range tt.deltas {
 					records[i].TimestampDelta64 = d
 				}
-				raw := kafkatest.NewBatch(records, kafkatest.WithCodec(codec), func(b *kmsg.RecordBatch) {
+				raw := fixture.NewBatch(records, fixture.WithCodec(codec), func(b *kmsg.RecordBatch) {
 					b.FirstTimestamp, b.MaxTimestamp = first, 12345 // the maximum is wrong
 				})
 				got := mustValidate(t, raw, noLimits)
@@ -163,7 +163,7 @@ func TestValidateMaxTimestamp(t *testing.T) {
 // Validation allocates the same for any number of uncompressed records.
 func TestValidateAllocations(t *testing.T) {
 	allocations := func(records int) float64 {
-		raw := kafkatest.NewBatch(kafkatest.SmallRecords(records), kafkatest.WithProducer(1, 0, 0)) // with headers
+		raw := fixture.NewBatch(fixture.SmallRecords(records), fixture.WithProducer(1, 0, 0)) // with headers
 		return testing.AllocsPerRun(100, func() {
 			if _, err := validate(raw, noLimits); err != nil {
 				t.Fatal(err)
@@ -176,8 +176,8 @@ func TestValidateAllocations(t *testing.T) {
 }
 
 func TestValidateCodecWithoutCompression(t *testing.T) {
-	for _, codec := range kafkatest.Codecs[1:] {
-		_, err := validate(kafkatest.NewBatch(kafkatest.SmallRecords(2), kafkatest.WithAttributes(codec.Bits)), noLimits)
+	for _, codec := range fixture.Codecs[1:] {
+		_, err := validate(fixture.NewBatch(fixture.SmallRecords(2), fixture.WithAttributes(codec.Bits)), noLimits)
 		if err == nil || !err.Parsed || err.Code != kerr.UnknownServerError.Code {
 			t.Errorf("%s over uncompressed records: %+v, want an unknown server error", codec.Name, err)
 		}
@@ -185,7 +185,7 @@ func TestValidateCodecWithoutCompression(t *testing.T) {
 }
 
 func TestValidateCompressionWithoutCodec(t *testing.T) {
-	raw := kafkatest.NewBatch(kafkatest.SizedRecords(3, 100), kafkatest.WithCodec(kafkatest.Gzip), func(b *kmsg.RecordBatch) { b.Attributes = 0 })
+	raw := fixture.NewBatch(fixture.SizedRecords(3, 100), fixture.WithCodec(fixture.Gzip), func(b *kmsg.RecordBatch) { b.Attributes = 0 })
 	if _, err := validate(raw, noLimits); err == nil || err.Code != kerr.InvalidRecord.Code {
 		t.Errorf("gzip without its bit: %+v, want an unknown server error", err)
 	}

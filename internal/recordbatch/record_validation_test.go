@@ -6,7 +6,7 @@ import (
 	"math"
 	"testing"
 
-	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
 	"github.com/google/go-cmp/cmp"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -81,8 +81,8 @@ func TestRecordOptionsRejected(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			opts := withRecordOptions(strict())
 			want := Error{Code: tt.code.Code, Parsed: true, Problem: tt.problem, Records: tt.listed}
-			for _, c := range kafkatest.Codecs {
-				_, err := validate(kafkatest.NewBatch(tt.records, kafkatest.WithCodec(c)), opts)
+			for _, c := range fixture.Codecs {
+				_, err := validate(fixture.NewBatch(tt.records, fixture.WithCodec(c)), opts)
 				if err == nil {
 					t.Fatalf("%s: accepted", c.Name)
 				}
@@ -109,7 +109,7 @@ func TestRecordOptionsAccepted(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			opts := withRecordOptions(tt.opts)
-			mustValidate(t, kafkatest.NewBatch(tt.records), opts)
+			mustValidate(t, fixture.NewBatch(tt.records), opts)
 		})
 	}
 }
@@ -119,7 +119,7 @@ func TestRecordOptionsAccepted(t *testing.T) {
 func TestRecordOptionsDefault(t *testing.T) {
 	opts := withRecordOptions(defaults())
 	for name, delta := range map[string]int64{"an hour and a millisecond": 3_600_001, "overflow": math.MaxInt64 - 999_999} {
-		_, err := validate(kafkatest.NewBatch(recordsAt(0, delta)), opts)
+		_, err := validate(fixture.NewBatch(recordsAt(0, delta)), opts)
 		if err == nil || err.Code != kerr.InvalidTimestamp.Code || len(err.Records) != 1 || err.Records[0].Index != 1 {
 			t.Errorf("%s: %+v, want record 1 rejected for its timestamp", name, err)
 		}
@@ -130,13 +130,13 @@ func TestRecordOptionsLogAppendTime(t *testing.T) {
 	const problem = "Invalid timestamp type in message %s. Producer should not set timestamp type to LogAppendTime."
 	opts := withRecordOptions(&RecordOptions{AppendTime: true})
 	for _, tt := range []struct {
-		codec  kafkatest.Codec
+		codec  fixture.Codec
 		record string
 	}{
-		{kafkatest.Uncompressed, "DefaultRecord(offset=0, timestamp=1000077, key=0 bytes, value=5 bytes)"},
-		{kafkatest.LZ4, "PartialDefaultRecord(offset=0, timestamp=1000077, key=-1 bytes, value=5 bytes)"},
+		{fixture.Uncompressed, "DefaultRecord(offset=0, timestamp=1000077, key=0 bytes, value=5 bytes)"},
+		{fixture.LZ4, "PartialDefaultRecord(offset=0, timestamp=1000077, key=-1 bytes, value=5 bytes)"},
 	} {
-		raw := kafkatest.NewBatch([]kmsg.Record{recordWithoutKey(77)}, kafkatest.WithCodec(tt.codec), kafkatest.WithAttributes(appendTimeBit))
+		raw := fixture.NewBatch([]kmsg.Record{recordWithoutKey(77)}, fixture.WithCodec(tt.codec), fixture.WithAttributes(appendTimeBit))
 		_, err := validate(raw, opts)
 		if err == nil || err.Code != kerr.InvalidTimestamp.Code {
 			t.Fatalf("%s: %+v", tt.codec.Name, err)
@@ -150,23 +150,23 @@ func TestRecordOptionsLogAppendTime(t *testing.T) {
 func TestMaxRecordErrors(t *testing.T) {
 	records := make([]kmsg.Record, MaxRecordErrors+5) // without keys
 	opts := withRecordOptions(strict())
-	_, err := validate(kafkatest.NewBatch(records), opts)
+	_, err := validate(fixture.NewBatch(records), opts)
 	if err == nil || len(err.Records) != MaxRecordErrors || err.Records[MaxRecordErrors-1].Index != MaxRecordErrors-1 {
 		t.Fatalf("%d records are listed, want the first %d", len(err.Records), MaxRecordErrors)
 	}
 }
 
 func TestStampAppendTime(t *testing.T) {
-	for _, codec := range kafkatest.Codecs {
-		raw := kafkatest.NewBatch(recordsAt(7, 3, 9), kafkatest.WithCodec(codec))
+	for _, codec := range fixture.Codecs {
+		raw := fixture.NewBatch(recordsAt(7, 3, 9), fixture.WithCodec(codec))
 		b, err := validate(bytes.Clone(raw), noLimits)
 		if err != nil {
 			t.Fatal(err)
 		}
 		b.StampAppendTime(55)
-		want := kafkatest.Patch(raw, AttributesOffset+1, raw[AttributesOffset+1]|appendTimeBit)
-		want = kafkatest.Patch(want, MaxTimestampOffset, 0, 0, 0, 0, 0, 0, 0, 55)
-		if diff := cmp.Diff(kafkatest.SetChecksum(want), b.Raw); diff != "" {
+		want := fixture.Patch(raw, AttributesOffset+1, raw[AttributesOffset+1]|appendTimeBit)
+		want = fixture.Patch(want, MaxTimestampOffset, 0, 0, 0, 0, 0, 0, 0, 55)
+		if diff := cmp.Diff(fixture.SetChecksum(want), b.Raw); diff != "" {
 			t.Errorf("%s: the batch (-want +got):\n%s", codec.Name, diff)
 		}
 		if b.MaxTimestamp != 55 || b.MaxTimestampDelta != 0 {

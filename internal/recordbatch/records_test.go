@@ -8,21 +8,21 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
 	"github.com/google/go-cmp/cmp"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // storedBatch returns a batch with the base offset and leader epoch that a broker writes. It
 // has the records of storedRecords.
-func storedBatch(codec kafkatest.Codec, offset int64) []byte {
+func storedBatch(codec fixture.Codec, offset int64) []byte {
 	records := []kmsg.Record{
 		{Key: []byte("k-0"), Value: []byte("v-0")},
 		{TimestampDelta64: 5, Value: []byte{}, Headers: []kmsg.Header{{Key: "id", Value: []byte("7")}, {Key: "null"}, {Key: "", Value: []byte{}}}},
 		{TimestampDelta64: -3, Key: []byte{}},
 		{TimestampDelta64: 1 << 40, Key: []byte{0, 0xff}, Value: bytes.Repeat([]byte("long "), 1000)},
 	}
-	return kafkatest.NewBatch(records, kafkatest.WithCodec(codec), kafkatest.WithTimestamp(1_000), func(b *kmsg.RecordBatch) {
+	return fixture.NewBatch(records, fixture.WithCodec(codec), fixture.WithTimestamp(1_000), func(b *kmsg.RecordBatch) {
 		b.FirstOffset, b.PartitionLeaderEpoch = offset, 3
 	})
 }
@@ -57,7 +57,7 @@ func readAll(raw []byte, limit int) ([]Record, error) {
 }
 
 func TestEach(t *testing.T) {
-	for _, codec := range kafkatest.Codecs {
+	for _, codec := range fixture.Codecs {
 		for _, offset := range []int64{0, 1_000_000, 1 << 60} {
 			t.Run(fmt.Sprintf("%s at offset %d", codec.Name, offset), func(t *testing.T) {
 				got, err := readAll(storedBatch(codec, offset), 1<<20)
@@ -73,7 +73,7 @@ func TestEach(t *testing.T) {
 }
 
 func TestEachFirstBatch(t *testing.T) {
-	raw := append(storedBatch(kafkatest.Uncompressed, 10), storedBatch(kafkatest.Uncompressed, 14)...)
+	raw := append(storedBatch(fixture.Uncompressed, 10), storedBatch(fixture.Uncompressed, 14)...)
 	for name, set := range map[string][]byte{"two batches": raw, "one and a half": raw[:len(raw)-9]} {
 		got, err := readAll(set, 1<<20)
 		if err != nil || len(got) != 4 || got[0].Offset != 10 {
@@ -84,7 +84,7 @@ func TestEachFirstBatch(t *testing.T) {
 
 func TestEachYieldError(t *testing.T) {
 	enough := errors.New("enough")
-	for _, codec := range kafkatest.Codecs {
+	for _, codec := range fixture.Codecs {
 		n := 0
 		err := Each(storedBatch(codec, 0), 1<<20, func(Record) error {
 			if n++; n == 2 {
@@ -99,13 +99,13 @@ func TestEachYieldError(t *testing.T) {
 }
 
 func TestEachUncompressedLimit(t *testing.T) {
-	if got, err := readAll(storedBatch(kafkatest.Uncompressed, 0), 0); err != nil || len(got) != 4 {
+	if got, err := readAll(storedBatch(fixture.Uncompressed, 0), 0); err != nil || len(got) != 4 {
 		t.Errorf("read %d records and error %v, want all 4", len(got), err)
 	}
 }
 
 func TestEachNoBatch(t *testing.T) {
-	for name, raw := range map[string][]byte{"null": nil, "empty": {}, "zeros": make([]byte, 61), "half": storedBatch(kafkatest.Uncompressed, 0)[:70]} {
+	for name, raw := range map[string][]byte{"null": nil, "empty": {}, "zeros": make([]byte, 61), "half": storedBatch(fixture.Uncompressed, 0)[:70]} {
 		err := Each(raw, 1<<20, func(Record) error { t.Errorf("%s: a record was found", name); return nil })
 		if _, ok := errors.AsType[*Error](err); !ok {
 			t.Errorf("%s: the error is %v, want an *Error", name, err)
@@ -115,7 +115,7 @@ func TestEachNoBatch(t *testing.T) {
 
 // A panic in yield must not block the shared buffer.
 func TestScanPanic(t *testing.T) {
-	raw := storedBatch(kafkatest.Zstd, 0)
+	raw := storedBatch(fixture.Zstd, 0)
 	for range 2 * cap(decompressPools[0].shared) {
 		func() {
 			defer func() { _ = recover() }()
@@ -131,7 +131,7 @@ func TestScanPanic(t *testing.T) {
 func TestEachConcurrently(t *testing.T) {
 	var batches [][]byte
 	var wants [][]Record
-	for i, codec := range kafkatest.Codecs {
+	for i, codec := range fixture.Codecs {
 		batches = append(batches, storedBatch(codec, int64(i)))
 		wants = append(wants, storedRecords(int64(i)))
 	}
@@ -153,7 +153,7 @@ func TestEachConcurrently(t *testing.T) {
 
 // yield may read another batch, at any depth and concurrently.
 func TestEachNested(t *testing.T) {
-	raw := storedBatch(kafkatest.Zstd, 0)
+	raw := storedBatch(fixture.Zstd, 0)
 	var nested func(depth int) error
 	nested = func(depth int) error {
 		if depth == 0 {

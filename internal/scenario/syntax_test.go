@@ -7,7 +7,7 @@ import (
 	"testing"
 	"unicode/utf16"
 
-	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
 	"github.com/google/go-cmp/cmp"
 )
 
@@ -99,7 +99,7 @@ func TestLimits(t *testing.T) {
 				t.Errorf("got %.300v, want %s", err, c.want)
 			}
 			// The race detector makes sync.Pool drop its items, so then the number is not that of the product.
-			if allocated := after.TotalAlloc - before.TotalAlloc; allocated > 50e6 && !kafkatest.RaceEnabled() {
+			if allocated := after.TotalAlloc - before.TotalAlloc; allocated > 50e6 && !fixture.RaceEnabled() {
 				t.Errorf("allocated %d bytes", allocated)
 			}
 		})

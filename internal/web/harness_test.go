@@ -15,7 +15,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/cluster"
 	"github.com/fencepostmq/fencepost/internal/fault"
 	"github.com/fencepostmq/fencepost/internal/readback"
-	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
 	"github.com/fencepostmq/fencepost/internal/verdict/journal"
 	"github.com/fencepostmq/fencepost/internal/wire"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -164,9 +164,9 @@ func (b *batch) encode() []byte {
 		records = append(records, kmsg.Record{Key: fmt.Appendf(nil, "o-%d", b.first+i), Value: []byte("an order")})
 	}
 	if b.producer == 0 {
-		return kafkatest.NewBatch(records)
+		return fixture.NewBatch(records)
 	}
-	return kafkatest.NewBatch(records, kafkatest.WithProducer(b.producer, b.epoch, b.first))
+	return fixture.NewBatch(records, fixture.WithProducer(b.producer, b.epoch, b.first))
 }
 
 // produceNonidempotent produces n batches without a producer id.

@@ -4,7 +4,7 @@ import (
 	"context"
 	"testing"
 
-	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
 	"github.com/google/go-cmp/cmp"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -30,9 +30,9 @@ func summarize(b Batch) batchSummary {
 }
 
 func TestBatches(t *testing.T) {
-	first := kafkatest.NewBatch(kafkatest.SmallRecords(3), kafkatest.WithProducer(7, 0, 0))
-	second := kafkatest.NewBatch(kafkatest.SmallRecords(1), kafkatest.WithProducer(8, 0, 5))
-	badChecksum := kafkatest.Patch(first, 17, 0, 0, 0, 0) // the header is parsed nevertheless
+	first := fixture.NewBatch(fixture.SmallRecords(3), fixture.WithProducer(7, 0, 0))
+	second := fixture.NewBatch(fixture.SmallRecords(1), fixture.WithProducer(8, 0, 5))
+	badChecksum := fixture.Patch(first, 17, 0, 0, 0, 0) // the header is parsed nevertheless
 	req := kmsg.NewPtrProduceRequest()
 	req.Topics = append(produceOf("orders", first, nil, []byte{}), produceOf("audit", second, []byte("junk"), badChecksum)...)
 	want := []batchSummary{

@@ -6,12 +6,12 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 func BenchmarkDecodeProduce(b *testing.B) {
-	for name, records := range map[string][]byte{"100 x 1 kB": kafkatest.NewBatch(kafkatest.SizedRecords(100, 1000), kafkatest.WithProducer(1, 0, 0)), "1 x 100 B": kafkatest.NewBatch(kafkatest.SizedRecords(1, 100))} {
+	for name, records := range map[string][]byte{"100 x 1 kB": fixture.NewBatch(fixture.SizedRecords(100, 1000), fixture.WithProducer(1, 0, 0)), "1 x 100 B": fixture.NewBatch(fixture.SizedRecords(1, 100))} {
 		b.Run(name, func(b *testing.B) {
 			req := kmsg.NewPtrProduceRequest()
 			req.Topics = produceOf("orders", records)
@@ -43,7 +43,7 @@ func BenchmarkEncodeProduceResponse(b *testing.B) {
 // without a socket: it reads and decodes the frame, calls the handler, and encodes the
 // response.
 func BenchmarkServeProduce(b *testing.B) {
-	for name, records := range map[string][]byte{"100 x 1 kB": kafkatest.NewBatch(kafkatest.SizedRecords(100, 1000), kafkatest.WithProducer(1, 0, 0)), "1 x 100 B": kafkatest.NewBatch(kafkatest.SizedRecords(1, 100))} {
+	for name, records := range map[string][]byte{"100 x 1 kB": fixture.NewBatch(fixture.SizedRecords(100, 1000), fixture.WithProducer(1, 0, 0)), "1 x 100 B": fixture.NewBatch(fixture.SizedRecords(1, 100))} {
 		b.Run(name, func(b *testing.B) {
 			req := kmsg.NewPtrProduceRequest()
 			req.Topics = produceOf("orders", records)

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
 	"github.com/twmb/franz-go/pkg/kbin"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -21,7 +21,7 @@ func TestMemoryOfResponses(t *testing.T) {
 			}
 			header = kbin.AppendUvarint(header, size/20)
 			frame := append(header, make([]byte, size)...)
-			kafkatest.CheckAllocated(t, 1<<20, func() {
+			fixture.CheckAllocated(t, 1<<20, func() {
 				if err := DecodeResponse(frame, 0, req.ResponseKind()); err == nil {
 					t.Error("the response was accepted")
 				}

@@ -5,13 +5,13 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 func TestDeliveries(t *testing.T) {
 	batch := func(first int64) []byte { // three records
-		return kafkatest.NewBatch(kafkatest.SmallRecords(3), func(b *kmsg.RecordBatch) { b.FirstOffset = first })
+		return fixture.NewBatch(fixture.SmallRecords(3), func(b *kmsg.RecordBatch) { b.FirstOffset = first })
 	}
 	orders := TopicPartition{Topic: "orders", Partition: 1}
 	for _, c := range []struct {

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 	"github.com/fencepostmq/fencepost/internal/wire/sasl"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -63,7 +63,7 @@ func FuzzConnection(f *testing.F) {
 	users := newUsers()
 	f.Fuzz(func(t *testing.T, sent []byte) {
 		ignore := func(context.Context, *Request) Reply { return Reply{Action: NoResponse} }
-		allocated := kafkatest.Allocated(func() { serveBytes(ignore, nil, sent) })
+		allocated := fixture.Allocated(func() { serveBytes(ignore, nil, sent) })
 		if limit := int64(fuzzOverhead + maxPerByte*len(sent)); allocated > limit {
 			t.Errorf("%d bytes made the server allocate %d, want at most %d", len(sent), allocated, limit)
 		}
@@ -114,7 +114,7 @@ func FuzzDecode(f *testing.F) {
 		frame := frameWith(key, version, body)
 		var req kmsg.Request
 		var failed *failure
-		allocated := kafkatest.Allocated(func() { _, req, failed = new(decoder).decode(frame, reserveAll) })
+		allocated := fixture.Allocated(func() { _, req, failed = new(decoder).decode(frame, reserveAll) })
 		if limit := int64(fuzzOverhead + maxPerByte*len(frame)); allocated > limit {
 			t.Errorf("version %d of API %d: %d bytes made the decoder allocate %d, want at most %d", version, key, len(frame), allocated, limit)
 		}

@@ -11,7 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 	"github.com/twmb/franz-go/pkg/kbin"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -31,7 +31,7 @@ func TestMemoryOfAnnouncedRequests(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newTestServer(t, respondEmpty)
-			kafkatest.CheckAllocated(t, conns*perConn, func() {
+			fixture.CheckAllocated(t, conns*perConn, func() {
 				for range conns {
 					s.connect().Write(sent) //nolint:errcheck // the server may close the connection before it has read everything
 				}
@@ -43,7 +43,7 @@ func TestMemoryOfAnnouncedRequests(t *testing.T) {
 		s := newTestServer(t, respondEmpty)
 		const size = 8 << 20
 		sent := unfinishedProduce(size - 100)
-		kafkatest.CheckAllocated(t, 4*size, func() {
+		fixture.CheckAllocated(t, 4*size, func() {
 			c := s.connect()
 			c.send(sent)
 			c.Close()
@@ -68,7 +68,7 @@ func TestMemoryOfFalseTopicCount(t *testing.T) {
 			header = kbin.AppendInt32(header, 1_000_000)
 		}
 		frame := rawFrame(header, make([]byte, MaxSmallFrame-len(header)))
-		kafkatest.CheckAllocated(t, 64*MaxSmallFrame, func() {
+		fixture.CheckAllocated(t, 64*MaxSmallFrame, func() {
 			c := s.connect()
 			c.send(frame)
 			c.wantEOF()
@@ -92,7 +92,7 @@ func TestMemoryOfDecoding(t *testing.T) {
 			t.Run(fmt.Sprintf("%s version %d", api.Name, v), func(t *testing.T) {
 				perByte := int64(0)
 				for _, frame := range falseCountFrames(api.Key, v, size) {
-					perByte = max(perByte, kafkatest.Allocated(func() { new(decoder).decode(frame, reserveAll) })/int64(len(frame)))
+					perByte = max(perByte, fixture.Allocated(func() { new(decoder).decode(frame, reserveAll) })/int64(len(frame)))
 				}
 				if perByte > maxPerByte {
 					t.Errorf("decoding allocates %d times the size of the frame, want at most %d times", perByte, maxPerByte)
@@ -131,7 +131,7 @@ func TestMemoryOfTaggedFields(t *testing.T) {
 	for i := range uint32(tags) {
 		frame = append(kbin.AppendUvarint(frame, i), 0)
 	}
-	kafkatest.CheckAllocated(t, int64(len(frame)), func() {
+	fixture.CheckAllocated(t, int64(len(frame)), func() {
 		if _, _, f := new(decoder).decode(frame, reserveAll); f == nil || f.reason != ReasonBadBody {
 			t.Errorf("got %+v, want %v", f, ReasonBadBody)
 		}
@@ -198,7 +198,7 @@ func TestFrameBufferIsReused(t *testing.T) {
 	frame := frameOf(produceTo("t", make([]byte, 100_000)), 9, 1)
 	c.send(frame)
 	const requests = 100
-	kafkatest.CheckAllocated(t, requests*10_000, func() {
+	fixture.CheckAllocated(t, requests*10_000, func() {
 		for range requests {
 			c.send(frame)
 		}
@@ -217,7 +217,7 @@ func TestProduceResponseMemory(t *testing.T) {
 	}
 	r := &Request{Body: req, produceResponse: &produceResponse{}}
 	var resp *kmsg.ProduceResponse
-	kafkatest.CheckAllocated(t, topics*(1+partitions)*entryCost/2, func() { resp = r.NewProduceResponse() })
+	fixture.CheckAllocated(t, topics*(1+partitions)*entryCost/2, func() { resp = r.NewProduceResponse() })
 	for i := range resp.Topics {
 		if p := resp.Topics[i].Partitions; len(p) != partitions || cap(p) != partitions || p[partitions-1].BaseOffset != -1 || p[partitions-1].Partition != partitions-1 {
 			t.Fatalf("topic %d has %+v", i, p)

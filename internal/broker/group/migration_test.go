@@ -7,7 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -121,7 +121,7 @@ func TestMalformedMetadata(t *testing.T) {
 		h := newHarness(t)
 		h.run(oneConsumer...)
 		for _, metadata := range malformed {
-			allocated := kafkatest.Allocated(func() {
+			allocated := fixture.Allocated(func() {
 				h.run(step{join("C", withProtocols("range:"+metadata)), "INCONSISTENT_GROUP_PROTOCOL"})
 			})
 			if allocated > 1<<20 {

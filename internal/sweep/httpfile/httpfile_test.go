@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
 )
 
 const web = "http://127.0.0.1:{port:web}"
@@ -104,7 +104,7 @@ func TestBytes(t *testing.T) {
 func TestEditors(t *testing.T) {
 	const content = "@a = ö\n\n### Größe\n# @name order\nPOST localhost/{{a}} HTTP/1.1\nA: b\n\n{\n# für\n€}\n###\nGET localhost/{{order.response.body.*}}\n"
 	const want = "POST /%C3%B6 HTTP/1.1\r\nHost: localhost\r\nA: b\r\nContent-Length: 6\r\n\r\n{\n€}"
-	variants := kafkatest.AsSaved(content)
+	variants := fixture.AsSaved(content)
 	variants["spaces at line ends"] = []byte(strings.ReplaceAll(content, "\n", " \t\n"))
 	variants["no-break spaces"] = []byte(strings.ReplaceAll(content, " ", "\u00a0"))
 	variants["comments in Windows-1252"] = []byte(strings.NewReplacer("Größe", "Gr\xf6\xdfe", "für", "f\xfcr").Replace(content))
@@ -121,7 +121,7 @@ func TestEditors(t *testing.T) {
 // TestEditorsOfBody checks that a file with JSON is sent as UTF-8, and any other file as it is.
 func TestEditorsOfBody(t *testing.T) {
 	const order = `{"city": "Köln {{a}}"}`
-	variants := kafkatest.AsSaved(order)
+	variants := fixture.AsSaved(order)
 	for _, name := range []string{"UTF-8 with BOM", "PowerShell", "UTF-16 BE"} {
 		dir, saved := t.TempDir(), string(variants[name])
 		if err := os.WriteFile(filepath.Join(dir, "order.json"), variants[name], 0o600); err != nil {

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
-	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
 	"github.com/google/go-cmp/cmp"
 )
 
@@ -46,7 +46,7 @@ func TestReportAsSaved(t *testing.T) {
 		t.Fatal(err)
 	}
 	want := []Bug{{cell.WrongValue, "too high", "größen", cell.ClassPause}, {cell.WrongValue, "too high", "größen", cell.ClassFailure}}
-	for name, content := range kafkatest.AsSaved(strings.ReplaceAll(string(released), "accounts", "größen")) {
+	for name, content := range fixture.AsSaved(strings.ReplaceAll(string(released), "accounts", "größen")) {
 		r, err := parseEarlier(content)
 		if diff := cmp.Diff(want, KnownBugs(r)); err != nil || diff != "" {
 			t.Errorf("%s: %v (-want +got)\n%s", name, err, diff)

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
 	"github.com/fencepostmq/fencepost/internal/wire"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -43,7 +43,7 @@ var orders = Partition{Topic: "orders"}
 func (p *program) fetch(conn, offset int64, records int) {
 	result := kmsg.FetchResponseTopicPartition{}
 	if records > 0 {
-		result.RecordBatches = kafkatest.NewBatch(kafkatest.SmallRecords(records), func(b *kmsg.RecordBatch) { b.FirstOffset = offset })
+		result.RecordBatches = fixture.NewBatch(fixture.SmallRecords(records), func(b *kmsg.RecordBatch) { b.FirstOffset = offset })
 	}
 	p.send(conn, &kmsg.FetchRequest{Topics: []kmsg.FetchRequestTopic{{Topic: "orders", Partitions: []kmsg.FetchRequestTopicPartition{{FetchOffset: offset}}}}},
 		&kmsg.FetchResponse{Topics: []kmsg.FetchResponseTopic{{Topic: "orders", Partitions: []kmsg.FetchResponseTopicPartition{result}}}})

@@ -13,7 +13,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
 	"go.uber.org/goleak"
 )
 
@@ -62,10 +62,10 @@ func prepare(parallel int) error {
 func Dir() string { return workDir }
 
 var build = sync.OnceValues(func() (path string, err error) {
-	if err := kafkatest.DependOn(root+"/integration/clients", root+"/examples"); err != nil { // the tests run these programs
+	if err := fixture.DependOn(root+"/integration/clients", root+"/examples"); err != nil { // the tests run these programs
 		return "", err
 	}
-	return kafkatest.BuildCommand(root, workDir)
+	return fixture.BuildCommand(root, workDir)
 })
 
 // Path returns the path of the command, which is built once for all tests of a package.

@@ -4,7 +4,7 @@ import (
 	"encoding/binary"
 
 	"github.com/fencepostmq/fencepost/internal/recordbatch"
-	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
 	"github.com/fencepostmq/fencepost/internal/testkit/simtest"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -16,7 +16,7 @@ func encode(by simtest.ProducerID, sequence int32, records []record) []byte {
 	for i, r := range records {
 		all[i] = kmsg.Record{Value: []byte(r.value), TimestampDelta64: r.time - records[0].time}
 	}
-	return kafkatest.NewBatch(all, kafkatest.WithProducer(by.ID, by.Epoch, sequence), kafkatest.WithTimestamp(records[0].time))
+	return fixture.NewBatch(all, fixture.WithProducer(by.ID, by.Epoch, sequence), fixture.WithTimestamp(records[0].time))
 }
 
 // A record has a unique value.

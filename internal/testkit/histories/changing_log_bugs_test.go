@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/fencepostmq/fencepost/internal/recordbatch"
-	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
 	"github.com/fencepostmq/fencepost/internal/wire"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -33,7 +33,7 @@ func endEpochsLate(next wire.Handler) wire.Handler {
 		reply := next.Handle(ctx, req)
 		switch resp := reply.Result.(type) {
 		case *kmsg.ProduceResponse:
-			last = kafkatest.PartitionResponse(resp, 0).BaseOffset
+			last = fixture.PartitionResponse(resp, 0).BaseOffset
 		case *kmsg.OffsetForLeaderEpochResponse:
 			p := &resp.Topics[0].Partitions[0]
 			p.EndOffset = max(p.EndOffset, last)

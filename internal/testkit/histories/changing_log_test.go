@@ -14,7 +14,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/broker"
 	"github.com/fencepostmq/fencepost/internal/cluster"
 	"github.com/fencepostmq/fencepost/internal/readback"
-	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
 	"github.com/fencepostmq/fencepost/internal/testkit/simtest"
 	"github.com/fencepostmq/fencepost/internal/wire"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -166,7 +166,7 @@ func (h *changingLog) produce() {
 		h.log, records = append(h.log, e), append(records, r)
 	}
 	h.step("producer %d writes %v at %d", p, h.log[base:], base)
-	options := []kafkatest.BatchOption{kafkatest.WithProducer(h.ids[p].ID, h.ids[p].Epoch, sequence)}
+	options := []fixture.BatchOption{fixture.WithProducer(h.ids[p].ID, h.ids[p].Epoch, sequence)}
 	if p >= idempotentProducers {
 		options = append(options, func(b *kmsg.RecordBatch) { b.Attributes |= 0x10 })
 		add := kmsg.NewPtrAddPartitionsToTxnRequest()
@@ -175,11 +175,11 @@ func (h *changingLog) produce() {
 		h.ask(add)
 		h.inTxn[p] = true
 	}
-	batch := kafkatest.NewBatch(records, append(options, kafkatest.WithCodec(oneOf(content, kafkatest.Uncompressed, kafkatest.Snappy)))...)
+	batch := fixture.NewBatch(records, append(options, fixture.WithCodec(oneOf(content, fixture.Uncompressed, fixture.Snappy)))...)
 	for range 2 {
 		req := simtest.ProduceRequest(topic, 11, -1, map[int32][]byte{0: slices.Clone(batch)})
 		req.TransactionID = transactionalID(p)
-		if got := kafkatest.PartitionResponse(h.ask(req), 0); got.ErrorCode != 0 || got.BaseOffset != base {
+		if got := fixture.PartitionResponse(h.ask(req), 0); got.ErrorCode != 0 || got.BaseOffset != base {
 			h.addProblem("the batch has offset %d and %s, want offset %d", got.BaseOffset, simtest.CodeName(got.ErrorCode), base)
 		}
 	}

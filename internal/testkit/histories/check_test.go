@@ -6,7 +6,7 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/producer"
 	"github.com/fencepostmq/fencepost/internal/recordbatch"
-	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
 	"github.com/fencepostmq/fencepost/internal/testkit/simtest"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -273,7 +273,7 @@ func retryError(batches []storedBatch, last storedBatch) *kerr.Error {
 func (w *world) checkRetry(n int32, b storedBatch, want *kerr.Error) {
 	req := produceRequest(n, slices.Clone(b.raw))
 	copy(req.Topics[0].Partitions[0].Records, make([]byte, recordbatch.LengthOffset)) // a client's base offset is 0
-	result := kafkatest.PartitionResponse(w.sendDirectly(req), n)
+	result := fixture.PartitionResponse(w.sendDirectly(req), n)
 	switch {
 	case result == nil:
 		w.addProblem("partition %d: no response to a retry", n)

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
 	"github.com/fencepostmq/fencepost/internal/wire"
 	"github.com/twmb/franz-go/pkg/kerr"
 )
@@ -51,7 +51,7 @@ func (r *recorder) Handle(ctx context.Context, req *wire.Request) wire.Reply {
 	}
 	for _, d := range arrived {
 		d.response = response
-		if done := kafkatest.PartitionResponse(reply.Result, d.partition); done == nil {
+		if done := fixture.PartitionResponse(reply.Result, d.partition); done == nil {
 			d.outcome = "not handled"
 		} else if err := kerr.TypedErrorForCode(done.ErrorCode); err != nil {
 			d.outcome = err.Message

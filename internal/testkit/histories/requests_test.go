@@ -1,7 +1,7 @@
 package histories
 
 import (
-	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
 	"github.com/fencepostmq/fencepost/internal/testkit/simtest"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -19,7 +19,7 @@ func fetchRequest(partition int32, offset int64) *kmsg.FetchRequest {
 }
 
 func listOffsetsRequest(partition int32, timestamp int64) *kmsg.ListOffsetsRequest {
-	return kafkatest.ListOffsetsRequest(7, topic, partition, timestamp)
+	return fixture.ListOffsetsRequest(7, topic, partition, timestamp)
 }
 
 // offsetOf returns the offset of a ListOffsets response, or -1 after an error.

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/recordbatch"
-	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
 	"github.com/fencepostmq/fencepost/internal/testkit/simtest"
 	"github.com/fencepostmq/fencepost/internal/wire"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -97,7 +97,7 @@ func acknowledgeOnly(next wire.Handler, req *wire.Request) wire.Reply {
 	resp := wire.ErrorResponse(req.Body, 0, "")
 	for _, b := range req.Batches {
 		end := next.Handle(context.Background(), &wire.Request{Conn: req.Conn, Body: listOffsetsRequest(b.Partition, simtest.Latest)}).Result
-		kafkatest.PartitionResponse(resp, b.Partition).BaseOffset = offsetOf(end)
+		fixture.PartitionResponse(resp, b.Partition).BaseOffset = offsetOf(end)
 	}
 	return respond(resp, req)
 }
@@ -132,7 +132,7 @@ func changeBatches(req *wire.Request, change func(raw []byte)) *wire.Request {
 	for _, b := range req.Batches {
 		raw := slices.Clone(b.Raw)
 		change(raw)
-		kafkatest.SetChecksum(raw)
+		fixture.SetChecksum(raw)
 		batches[b.Partition] = raw
 	}
 	c := *req
@@ -153,7 +153,7 @@ func renumberRetries(next wire.Handler) wire.Handler {
 			again := seen[key]
 			seen[key] = true
 			mu.Unlock()
-			if p := kafkatest.PartitionResponse(reply.Result, b.Partition); again && p != nil && p.ErrorCode == 0 && b.Header.ProducerID >= 0 && req.Mode != wire.Internal {
+			if p := fixture.PartitionResponse(reply.Result, b.Partition); again && p != nil && p.ErrorCode == 0 && b.Header.ProducerID >= 0 && req.Mode != wire.Internal {
 				end := next.Handle(ctx, &wire.Request{Conn: req.Conn, Body: listOffsetsRequest(b.Partition, simtest.Latest)}).Result
 				p.BaseOffset = offsetOf(end)
 			}

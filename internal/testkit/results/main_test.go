@@ -7,11 +7,11 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
 )
 
 func TestCheck(t *testing.T) {
-	if err := kafkatest.DependOn("testdata"); err != nil {
+	if err := fixture.DependOn("testdata"); err != nil {
 		t.Fatal(err)
 	}
 	for name, c := range map[string]struct{ args, skips, output, err string }{
@@ -19,7 +19,7 @@ func TestCheck(t *testing.T) {
 		"an unexpected skip": {"-run Passes|Skips ./testdata/sample", "\nneeds Linux", "ok", "unexpected skip of TestSkips/case"},
 		"only skips":         {"-run Skips ./testdata/sample", "needs a", "ok", "no test has run"},
 		"a renamed test":     {"-run Gone ./testdata/sample", "", "ok", "is selected"},
-		"no test files":      {"../kafkatest", "", "no test files", "no test has run"},
+		"no test files":      {"../fixture", "", "no test files", "no test has run"},
 		"a failure's log":    {"-run Fails ./testdata/sample", "", "1 failed", "got 1, want 2"},
 		"a failure":          {"-run Fails ./testdata/sample", "", "got 1, want 2", "has failed"},
 	} {

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
 	"github.com/fencepostmq/fencepost/internal/testkit/simtest"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -171,7 +171,7 @@ func (c *consumer) startOffsets(partitions []int32) (offsets, error) {
 		if all[p] = max(0, committed); committed >= 0 || !c.latest {
 			continue
 		}
-		if resp, err = c.request(kafkatest.ListOffsetsRequest(4, c.world.topic(c.input()), p, simtest.Latest)); err != nil {
+		if resp, err = c.request(fixture.ListOffsetsRequest(4, c.world.topic(c.input()), p, simtest.Latest)); err != nil {
 			return nil, err
 		}
 		all[p] = resp.(*kmsg.ListOffsetsResponse).Topics[0].Partitions[0].Offset

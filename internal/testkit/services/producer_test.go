@@ -4,7 +4,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
 	"github.com/fencepostmq/fencepost/internal/testkit/simtest"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -48,16 +48,16 @@ func (p *producer) produce(topic string, value []byte, headers ...kmsg.Header) e
 }
 
 func (p *producer) write(topic string, value []byte, headers ...kmsg.Header) error {
-	options := []kafkatest.BatchOption{kafkatest.WithProducer(p.id, p.epoch, p.sequences[topic])}
+	options := []fixture.BatchOption{fixture.WithProducer(p.id, p.epoch, p.sequences[topic])}
 	if p.txnID != nil {
-		options = append(options, kafkatest.WithAttributes(transactionalBit))
+		options = append(options, fixture.WithAttributes(transactionalBit))
 		topics := []kmsg.AddPartitionsToTxnRequestTopic{{Topic: topic, Partitions: []int32{0}}}
 		if _, err := p.request(&kmsg.AddPartitionsToTxnRequest{Version: 3, TransactionalID: *p.txnID, ProducerID: p.id, ProducerEpoch: p.epoch, Topics: topics}); err != nil {
 			return err
 		}
 		p.isOpen = true
 	}
-	req := simtest.ProduceRequest(topic, 9, -1, map[int32][]byte{0: kafkatest.NewBatch([]kmsg.Record{{Key: p.key, Value: value, Headers: headers}}, options...)})
+	req := simtest.ProduceRequest(topic, 9, -1, map[int32][]byte{0: fixture.NewBatch([]kmsg.Record{{Key: p.key, Value: value, Headers: headers}}, options...)})
 	req.TransactionID = p.txnID
 	_, err := p.request(req)
 	if err == nil {

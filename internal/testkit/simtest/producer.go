@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/producer"
-	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -379,7 +379,7 @@ func (p *Producer[R]) respond(flights []*flight[R], frame []byte) {
 	p.land(f)
 	resp := decode(f.req, frame)
 	for n, b := range f.batches {
-		r := kafkatest.PartitionResponse(resp, b.Partition)
+		r := fixture.PartitionResponse(resp, b.Partition)
 		if r == nil {
 			p.app.Violated("a response has no result for a partition")
 			p.retry(b)

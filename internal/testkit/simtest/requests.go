@@ -4,7 +4,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -97,7 +97,7 @@ func ErrorCode(resp kmsg.Response, partition int32) (code int16, ok bool) {
 	case *kmsg.InitProducerIDResponse:
 		return r.ErrorCode, true
 	}
-	if p := kafkatest.PartitionResponse(resp, partition); p != nil {
+	if p := fixture.PartitionResponse(resp, partition); p != nil {
 		return p.ErrorCode, true
 	}
 	return 0, false

@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 	"go.uber.org/goleak"
 )
@@ -49,7 +49,7 @@ func Count(usual int) int {
 		return 1
 	case *histories > 0:
 		return *histories
-	case kafkatest.RaceEnabled():
+	case fixture.RaceEnabled():
 		return usual / 10
 	case !tier.Runs(tier.EndToEnd):
 		return usual / 6

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
 	"github.com/fencepostmq/fencepost/internal/testkit/simtest"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -106,7 +106,7 @@ func (t *truth) request(c *clientPlan, all []*delivery) *kmsg.ProduceRequest {
 }
 
 // codecs are those that need little memory for a small batch.
-var codecs = []kafkatest.Codec{kafkatest.Uncompressed, kafkatest.Snappy, kafkatest.XerialSnappy}
+var codecs = []fixture.Codec{fixture.Uncompressed, fixture.Snappy, fixture.XerialSnappy}
 
 // encode returns the record batch of a delivery.
 func (d *delivery) encode(c *clientPlan) []byte {
@@ -126,11 +126,11 @@ func (d *delivery) encode(c *clientPlan) []byte {
 			records[n].Headers = append(records[n].Headers, kmsg.Header{Key: "padding", Value: make([]byte, c.padding)})
 		}
 	}
-	codec := kafkatest.Uncompressed
+	codec := fixture.Uncompressed
 	if c.compresses {
 		codec = codecs[int(d.request)%len(codecs)]
 	}
-	return kafkatest.NewBatch(records, kafkatest.WithCodec(codec), kafkatest.WithProducer(d.by.ID, d.by.Epoch, d.Sequence), func(b *kmsg.RecordBatch) {
+	return fixture.NewBatch(records, fixture.WithCodec(codec), fixture.WithProducer(d.by.ID, d.by.Epoch, d.Sequence), func(b *kmsg.RecordBatch) {
 		b.FirstTimestamp, b.MaxTimestamp = d.Times[0], slices.Max(d.Times)
 		if d.txnAttempt != nil {
 			b.Attributes |= 1 << 4 // transactional

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
 	"github.com/fencepostmq/fencepost/internal/testkit/simtest"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -55,7 +55,7 @@ func newConsumer(t *transactor) *consumer {
 			values = append(values, "input for "+i.name)
 			c.end++
 		}
-		records := kafkatest.NewBatch(kafkatest.Values(values...), kafkatest.WithTimestamp(b.Times[0]))
+		records := fixture.NewBatch(fixture.Values(values...), fixture.WithTimestamp(b.Times[0]))
 		c.administer(simtest.ProduceRequest(inputTopic, 9, -1, map[int32][]byte{0: records}))
 	}
 	return c
@@ -87,7 +87,7 @@ func (c *consumer) reset() bool {
 	if c.plan.latest {
 		timestamp = simtest.Latest
 	}
-	resp, ok := c.call(simtest.LeaderOf(0), kafkatest.ListOffsetsRequest(7, inputTopic, 0, timestamp), nil)
+	resp, ok := c.call(simtest.LeaderOf(0), fixture.ListOffsetsRequest(7, inputTopic, 0, timestamp), nil)
 	if ok {
 		c.position, c.jumped = resp.(*kmsg.ListOffsetsResponse).Topics[0].Partitions[0].Offset, true
 		c.truth.note("%s resets its position to %d", c.plan.Name, c.position)

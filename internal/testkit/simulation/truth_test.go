@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/cluster"
-	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
 	"github.com/fencepostmq/fencepost/internal/testkit/simtest"
 	"github.com/fencepostmq/fencepost/internal/wire"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -170,7 +170,7 @@ func (t *truth) watchBroker(next wire.Handler) wire.Handler {
 			if code, ok := simtest.ErrorCode(reply.Result, d.Partition); ok {
 				d.result = simtest.CodeName(code)
 			}
-			done := kafkatest.PartitionResponse(reply.Result, d.Partition)
+			done := fixture.PartitionResponse(reply.Result, d.Partition)
 			if done != nil && done.ErrorCode == kerr.NotLeaderForPartition.Code && done.CurrentLeader.LeaderID != t.leaders[d.Partition].Leader {
 				d.broken = "its response named the wrong leader"
 			}

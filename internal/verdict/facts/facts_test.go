@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 	"github.com/fencepostmq/fencepost/internal/verdict/identity"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -13,7 +13,7 @@ import (
 
 func read(t *testing.T, id identity.Identity, records ...kmsg.Record) []Record {
 	t.Helper()
-	all, err := ReadRecords(kafkatest.NewBatch(records), int32(len(records)), id)
+	all, err := ReadRecords(fixture.NewBatch(records), int32(len(records)), id)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -9,7 +9,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/broker"
 	"github.com/fencepostmq/fencepost/internal/fault"
 	"github.com/fencepostmq/fencepost/internal/producer"
-	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/fencepostmq/fencepost/internal/wire"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -156,7 +156,7 @@ func (b batch) raw() []byte {
 			records[i].Key, records[i].Value = []byte(key), []byte(v)
 		}
 	}
-	return kafkatest.NewBatch(records, kafkatest.WithProducer(b.producer, b.epoch, b.first), func(h *kmsg.RecordBatch) {
+	return fixture.NewBatch(records, fixture.WithProducer(b.producer, b.epoch, b.first), func(h *kmsg.RecordBatch) {
 		h.FirstTimestamp, h.MaxTimestamp = b.time, b.time
 	})
 }

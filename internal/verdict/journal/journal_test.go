@@ -11,7 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/fencepostmq/fencepost/internal/wire"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -100,7 +100,7 @@ func (p *peer) beginTransaction(id string) (*kmsg.InitProducerIDRequest, *kmsg.P
 	initialize := kmsg.NewPtrInitProducerIDRequest()
 	initialize.Version, initialize.TransactionalID, initialize.TransactionTimeoutMillis = 4, &id, 60_000
 	producer := p.handle(initialize).Result.(*kmsg.InitProducerIDResponse).ProducerID
-	batch := kafkatest.NewBatch(kafkatest.Values("o-0"), kafkatest.WithProducer(producer, 0, 0), kafkatest.WithAttributes(0x10))
+	batch := fixture.NewBatch(fixture.Values("o-0"), fixture.WithProducer(producer, 0, 0), fixture.WithAttributes(0x10))
 	record := produceRequest(-1, map[wire.TopicPartition][]byte{{Topic: "orders"}: batch})
 	record.Version, record.TransactionID = 12, &id
 	return initialize, record

@@ -5,7 +5,7 @@ import (
 	"runtime"
 	"testing"
 
-	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
 
@@ -29,7 +29,7 @@ func TestMemoryOfFullHistory(t *testing.T) {
 			if history > maxHistory {
 				t.Errorf("want at most %.0f MB", maxHistory/1e6)
 			}
-			kafkatest.CheckAllocated(t, maxVerdict, func() {
+			fixture.CheckAllocated(t, maxVerdict, func() {
 				if v := s.verdict(); len(v.Limits) == 0 {
 					t.Errorf("the history is not full: %v", v)
 				}

@@ -6,7 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
 	"github.com/fencepostmq/fencepost/internal/wire"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -167,7 +167,7 @@ func (p *peer) writeRecord(id string, producer int64, epoch int16, sequence int3
 	if key != "-" {
 		r.Key = []byte(key)
 	}
-	batch := kafkatest.NewBatch([]kmsg.Record{r}, kafkatest.WithProducer(producer, epoch, sequence), kafkatest.WithAttributes(0x10))
+	batch := fixture.NewBatch([]kmsg.Record{r}, fixture.WithProducer(producer, epoch, sequence), fixture.WithAttributes(0x10))
 	produce := produceRequest(-1, map[wire.TopicPartition][]byte{{Topic: "orders"}: batch})
 	produce.Version, produce.TransactionID = 12, &id
 	p.handle(produce)

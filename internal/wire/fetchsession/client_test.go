@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/broker"
-	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
 	"github.com/fencepostmq/fencepost/internal/wire"
 	"github.com/google/go-cmp/cmp"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -80,7 +80,7 @@ func (c *client) produce(topic string, partition int32) {
 	req := kmsg.NewPtrProduceRequest()
 	req.Version, req.Acks = 12, -1
 	req.Topics = []kmsg.ProduceRequestTopic{{Topic: topic, Partitions: []kmsg.ProduceRequestTopicPartition{
-		{Partition: partition, Records: kafkatest.NewBatch(kafkatest.SmallRecords(1))},
+		{Partition: partition, Records: fixture.NewBatch(fixture.SmallRecords(1))},
 	}}}
 	if code := c.send(req).Result.(*kmsg.ProduceResponse).Topics[0].Partitions[0].ErrorCode; code != 0 {
 		c.t.Fatalf("produce: %v", kerr.ErrorForCode(code))
