@@ -69,7 +69,7 @@ var allowedImports = map[string][]string{
 
 	"internal/schema":     {"internal/readback"},
 	"internal/dotenv":     {},
-	"internal/project":    inSweep("confine dependency/address lists naming otherserver phrase realdata spec", "internal/dotenv", "internal/project/compose", "internal/sweep"),
+	"internal/project":    inSweep("confine dependency/address lists naming phrase realdata spec", "internal/dotenv", "internal/project/compose", "internal/sweep"),
 	"internal/recordfile": {"internal/readback", "internal/schema"},
 
 	// It has a Kafka client, and sees requests.

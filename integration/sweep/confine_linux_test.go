@@ -200,7 +200,7 @@ func TestConfineInit(t *testing.T) {
 		t.Parallel()
 		address, call, _ := startStub(t)
 		dir := projectWith(t, "PAY=http://"+address+"\nREPORTS=postgres://app:s3cret@db.invalid/billing\nMONGO_HOST=localhost")
-		output, _ := inProject(t, dir, "init", "--", "bash", "-c", call+" && exec "+program+" relay {dir}")
+		output, _ := inProject(t, dir, "init", "--may-connect", address, "--", "bash", "-c", call+" && exec "+program+" relay {dir}")
 		wantMatches(t, output, `\n +confine: true `, `may-connect:\n +- `+address, `# +- REPORTS=`, `cannot reach these servers.*\n.*db.invalid.*\n.*MongoDB`, "the program reads this topic")
 		if err := os.Rename(ordersFile(t), filepath.Join(dir, "orders.jsonl")); err != nil {
 			t.Fatal(err)

@@ -2,9 +2,6 @@ package project
 
 import (
 	"fmt"
-	"net"
-	"net/http"
-	"net/http/httptest"
 	"slices"
 	"strings"
 	"testing"
@@ -14,32 +11,25 @@ import (
 )
 
 func TestLocalServers(t *testing.T) {
-	stub := httptest.NewServer(http.NotFoundHandler())
-	defer stub.Close()
-	address := stub.Listener.Addr().String()
-	_, port, _ := net.SplitHostPort(address)
-	for dotEnv, isAllowed := range map[string]bool{
-		"KAFKA_SCHEMA_REGISTRY_URL=" + stub.URL:     true,
-		"PRICES=" + address:                         true,
-		"SMTP_HOST=127.0.0.1\nSMTP_PORT=" + port:    true,
-		"https_proxy=" + stub.URL:                   false,
-		"ELASTICSEARCH_URL=" + stub.URL:             false,
-		"JOBS=amqp://" + address:                    false,
-		"QUEUE=" + fencepost.RunT(t).Addr():         false,
-		"STORE=127.0.0.1:" + servertest.FreePort(t): false,
-		"APIS=http://pay.invalid," + stub.URL:       true,
-		"DYNAMODB_ENDPOINT=" + stub.URL:             false,
-		"PAY=https://pay.invalid":                   false,
+	const address = "127.0.0.1:7001"
+	for _, dotEnv := range []string{
+		"QDRANT_URL=http://" + address,
+		"KAFKA_SCHEMA_REGISTRY_URL=http://" + address,
+		"PRICES=" + address,
+		"SMTP_HOST=127.0.0.1\nSMTP_PORT=7001",
+		"APIS=http://pay.invalid,http://" + address,
 	} {
-		if _, err := read(t, map[string]string{".env": dotEnv}, ""); err != nil {
-			t.Fatal(err)
+		files, o := map[string]string{".env": dotEnv}, Options{Command: []string{"./billing"}}
+		p := readConfined(t, files, o)
+		if p.Obstacles != nil || p.Program.MayConnect != nil || !strings.Contains(p.Scenario(), "#   - "+address) {
+			t.Errorf("%s: got the obstacles %q, and\n%s", dotEnv, p.Obstacles, p.Scenario())
 		}
-		var want []string
-		if isAllowed {
-			want = []string{address}
-		}
-		if p, err := Read(t.Context(), Options{Command: []string{"./billing"}, Confines: true}); err != nil || p.Obstacles != nil || !slices.Equal(p.Program.MayConnect, want) {
-			t.Errorf("%s: got %q and %q, want %q", dotEnv, p.Program.MayConnect, p.Obstacles, want)
+		wantSentence(t, p.Refused, "add --may-connect "+address)
+
+		o.MayConnect = []string{address}
+		p = readConfined(t, files, o)
+		if !slices.Equal(p.Program.MayConnect, o.MayConnect) || strings.Contains(fmt.Sprint(p.Refused), address) {
+			t.Errorf("%s: may connect to %q, and is refused %q", dotEnv, p.Program.MayConnect, p.Refused)
 		}
 	}
 }

@@ -140,7 +140,7 @@ func withAddress(value, oldHost, host, port string) string {
 	return address.Split(address.FromKeywords(value)).At(host, port).String()
 }
 
-// keepOutServices names the servers of the compose file that get no copy. A container is rarely a stub, and may well have data.
+// keepOutServices names the servers of the compose file that get no copy.
 func (p *Project) keepOutServices() {
 	for _, s := range p.unused() {
 		if s.service == "" {
@@ -148,8 +148,7 @@ func (p *Project) keepOutServices() {
 		}
 		p.isUsed[s.name] = true
 		if at, ok := p.localServerIn(s); ok && !slices.Contains(p.options.MayConnect, net.JoinHostPort(at.Host, at.Port)) {
-			p.keepOut(s.String() + " names the service " + s.service + ", of which the runs get no copy")
-			p.suggest("may-connect", net.JoinHostPort(at.Host, at.Port), "only if each run may write to the service "+s.service)
+			p.keepOutLocal(s, at)
 		}
 	}
 }
