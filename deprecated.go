@@ -1,7 +1,6 @@
 package fencepost
 
 import (
-	"context"
 	"time"
 )
 
@@ -37,17 +36,4 @@ const DefaultDelay = DefaultSweepDelay
 // Deprecated: Use SweepCells.
 func Grid(w Workload, delay time.Duration) []Cell {
 	return SweepCells(Workload{Produces: w.Produces, HandledProduces: w.Produces, Inits: w.Inits, HandledInits: w.Inits}, delay)
-}
-
-// Drain waits until all clients have closed their connections. It returns an error only if ctx ends.
-//
-// Deprecated: Use Broker.Finish.
-func (b *Broker) Drain(ctx context.Context) error { return b.server.Drain(ctx) }
-
-// CountWorkload starts to count what a producer sends. The function that it returns has the count so far.
-//
-// Deprecated: Use the option CountWorkload and Broker.Workload.
-func (b *Broker) CountWorkload() (func() Workload, error) {
-	b.trace.Enable()
-	return b.Workload, nil
 }

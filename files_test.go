@@ -10,10 +10,16 @@ import (
 	"testing"
 )
 
-// TestFilesHaveNoCycles checks that the files of this package do not depend on each other in a circle, apart from the type Broker and its fields.
+// TestFilesHaveNoCycles checks that the files of a public package do not depend on each other in a circle, apart from the type Broker and its fields.
 func TestFilesHaveNoCycles(t *testing.T) {
+	for _, dir := range []string{".", "kafkatest"} {
+		t.Run(dir, func(t *testing.T) { checkNoCycles(t, dir) })
+	}
+}
+
+func checkNoCycles(t *testing.T, dir string) {
 	declared, used := map[string]string{}, map[string][]string{} // the file of each name, and the names in each file
-	names, _ := filepath.Glob("*.go")
+	names, _ := filepath.Glob(dir + "/*.go")
 	names = slices.DeleteFunc(names, func(name string) bool { return strings.HasSuffix(name, "_test.go") })
 	for _, name := range names {
 		file, err := parser.ParseFile(token.NewFileSet(), name, nil, 0)

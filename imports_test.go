@@ -104,7 +104,7 @@ var allowedImports = map[string][]string{
 	"internal/sweep/shortfall":   inSweep("lists baseline compare naming pace recording state trace"),
 	"internal/sweep/lease":       inSweep("lists baseline compare dependency/access phrase recording trace"),
 	"internal/sweep/plan":        inSweep("lists baseline cell phrase recording spec story trace"),
-	"internal/sweep/stage":       inSweep("confine cell compare dependency lifecycle logs naming otherserver pace phrase process recording spec trace", "internal/fault", "internal/ports", "internal/readback", "internal/recordbatch", "internal/recordfile", "internal/schema", "internal/verdict", "internal/wire"),
+	"internal/sweep/stage":       inSweep("confine cell compare dependency lifecycle logs naming otherserver pace phrase process recording spec trace", "kafkatest", "internal/server", "internal/server/client", "internal/fault", "internal/ports", "internal/readback", "internal/recordbatch", "internal/recordfile", "internal/schema", "internal/verdict", "internal/wire"),
 	"internal/sweep/play":        inSweep("confine lists baseline cell compare dependency httpfile lease lifecycle naming note otherserver pace phrase process realdata recording shortfall spec stage state trace", "internal/readback", "internal/verdict"),
 	"internal/sweep/runner":      inSweep("cell pace play recording"),
 	"internal/sweep/cause":       inSweep("lists baseline cell compare dependency dependency/access lifecycle naming note phrase recording story trace", "internal/verdict"),
@@ -115,7 +115,6 @@ var allowedImports = map[string][]string{
 	"internal/sweep/report":      inSweep("cell compare judge note phrase result story trace", "internal/verdict"),
 
 	// What the command, scenario files and the Go API share.
-	"internal/sweep/intest":    {"internal/sweep"},
 	"internal/sweep/flagtable": inSweep("spec", "internal/recordfile", "internal/sweep"),
 
 	// The proxies in front of a service's databases and APIs know nothing of Kafka.
@@ -136,17 +135,23 @@ var allowedImports = map[string][]string{
 	// It reads a .http file and sends its requests.
 	"internal/sweep/httpfile": nil,
 
-	// The parts of a running broker that the root package connects.
-	"internal/server/backend":  {"internal/broker", "internal/cluster", "internal/fault", "internal/gateway", "internal/verdict/journal", "internal/producer", "internal/wire"},
-	"internal/server/listener": {"internal/server/backend", "internal/server/listener/certificate", "internal/cluster", "internal/fault", "internal/verdict/journal", "internal/wire/sasl", "internal/wire"},
-	"internal/server/client":   {"internal/admin", "internal/server/backend", "internal/broker/config", "internal/readback", "internal/recordbatch"},
+	// The cells and the judge of a program that ends are below both sweeps.
+	"internal/ended": {"internal/fault", "internal/verdict", "internal/wire"},
 
-	"":              {anyInternal},
+	// A running broker.
+	"internal/server":             {anyInternal}, // see checkLight
+	"internal/server/realcluster": {"internal/broker", "internal/fault", "internal/gateway", "internal/gateway/upstream", "internal/server", "internal/server/backend", "internal/server/listener", "internal/verdict/journal", "internal/wire"},
+	"internal/server/backend":     {"internal/broker", "internal/cluster", "internal/fault", "internal/verdict/journal", "internal/producer", "internal/wire"},
+	"internal/server/listener":    {"internal/server/backend", "internal/server/listener/certificate", "internal/cluster", "internal/fault", "internal/verdict/journal", "internal/wire/sasl", "internal/wire"},
+	"internal/server/client":      {"internal/admin", "internal/server/backend", "internal/broker/config", "internal/readback", "internal/recordbatch"},
+
+	"":              {"kafkatest", anyInternal},
 	"cmd/fencepost": {"", anyInternal},
-	"virtual":       inSweep("cell intest judge lists stage", "", "internal/fault", "internal/verdict", "internal/wire"),
+	"virtual":       {"kafkatest", "internal/ended", "internal/fault", "internal/server", "internal/verdict", "internal/wire"},
+	"kafkatest":     {anyInternal}, // see checkLight
 
 	// Examples use only what users can import.
-	"examples/go/order-service": {""},
+	"examples/go/order-service": nil,
 
 	"integration/frameworks/share":      nil,
 	"integration/frameworks/configured": nil,
@@ -189,10 +194,37 @@ func TestImports(t *testing.T) {
 		if !listed {
 			t.Errorf("package %q is not in allowedImports", name)
 		}
+		if slices.Contains(allowed, "internal/sweep/cell") || name == "internal/sweep/cell" {
+			allowed = append(allowed, "internal/ended") // cell extends it
+		}
+		if name == "kafkatest" || name == "virtual" {
+			checkLight(t, p)
+		}
 		for _, path := range p.Imports {
 			if strings.HasPrefix(path, module) && !isAllowed(allowed, packageName(path)) {
 				t.Errorf("%s imports %s: allowedImports permits only %q", name, packageName(path), allowed)
 			}
+		}
+	}
+}
+
+var (
+	// upperLayers are our packages that a test with a broker does not compile.
+	upperLayers = regexp.MustCompile(`^$|^internal/(sweep|web|schema|scenario|gateway|recordfile|project|manual|testkit)\b`)
+	// lightLibraries are the only modules that such a test needs.
+	lightLibraries = regexp.MustCompile(`^(github.com/(twmb/franz-go|klauspost/compress|pierrec/lz4|dustin/go-humanize)|go.uber.org/(zap|multierr)|golang.org/x/sys)\b`)
+)
+
+// checkLight checks the direct and indirect imports of a package that users import in place of the root package.
+func checkLight(t *testing.T, p goPackage) {
+	for _, path := range p.Deps {
+		host, _, _ := strings.Cut(path, "/")
+		if strings.HasPrefix(path, module) {
+			if upperLayers.MatchString(packageName(path)) {
+				t.Errorf("%s depends on %s, which is in a layer above it", p.ImportPath, path)
+			}
+		} else if strings.Contains(host, ".") && !lightLibraries.MatchString(path) {
+			t.Errorf("%s depends on %s, which each user would have to compile", p.ImportPath, path)
 		}
 	}
 }

@@ -17,6 +17,8 @@ import (
 	"time"
 
 	configs "github.com/fencepostmq/fencepost/internal/broker/config"
+	"github.com/fencepostmq/fencepost/internal/readback"
+	"github.com/fencepostmq/fencepost/internal/server"
 	"github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/flagtable"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
@@ -166,7 +168,7 @@ func (p *Program) sweep(ctx context.Context, t TB, c *sweepConfig) (*result.Resu
 	if err := report.CheckBaseline(p.Baseline, p.Report); err != nil {
 		return nil, err
 	}
-	broker, err := newConfig(c.Broker)
+	broker, err := server.NewConfig(c.Broker)
 	if err != nil {
 		return nil, err
 	}
@@ -180,8 +182,8 @@ func (p *Program) sweep(ctx context.Context, t TB, c *sweepConfig) (*result.Resu
 			t.Logf("fencepost: %s", step.Note)
 		}
 	}
-	o.Schemas, o.Start = broker.registry.flags, launcher(c.Broker)
-	o.Secrets = append(broker.users.Passwords(), configs.Secrets(broker.brokerConfigs)...)
+	o.Schemas, o.Start = registryOf(broker).flags, launcher(c.Broker)
+	o.Secrets = append(broker.Users.Passwords(), configs.Secrets(broker.BrokerConfigs)...)
 	for _, pattern := range slices.Concat(c.Only, c.Skip) {
 		if err := sweep.CheckPattern(&o.Program, pattern); err != nil {
 			return nil, err
@@ -214,8 +216,7 @@ func (p *Program) values(c *sweepConfig) *flagtable.Values {
 			program.Dependencies[i] = name
 		}
 	}
-	selection := c.Selection
-	selection.Quick = p.Quick
+	selection := sweep.Selection{Only: c.Only, Skip: c.Skip, Quick: p.Quick}
 	return &flagtable.Values{Allowed: p.Allow, Options: sweep.Options{
 		Program: program, Selection: selection, Forbid: p.Forbid, FailFast: p.FailFast,
 		Earlier: p.Baseline, Repeat: p.Repeat, List: p.List, Delay: c.Delay, Timeout: p.Timeout, Parallel: p.Parallel,
@@ -235,7 +236,7 @@ func pairs(m map[string]string) (all []string) {
 func (p *Program) inputs(dir string) (inputs []string, err error) {
 	inputs = pairs(p.InputFiles)
 	for i, topic := range slices.Sorted(maps.Keys(p.Input)) {
-		records, err := recordsOf(p.Input[topic])
+		records, err := readback.RecordsOf(p.Input[topic])
 		if err != nil {
 			return nil, fmt.Errorf("input of %s: %w", topic, err)
 		}

@@ -4,14 +4,14 @@ import (
 	"context"
 	"testing"
 
-	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/fencepostmq/fencepost/virtual"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 // TestEachResult is the example of ExpectStored in docs/go-test.md.
 func TestEachResult(t *testing.T) {
-	virtual.Sweep(t, func(ctx context.Context, b *fencepost.Broker) error {
+	virtual.Sweep(t, func(ctx context.Context, b *kafkatest.Broker) error {
 		client, err := kgo.NewClient(kgo.SeedBrokers(b.Addr()), kgo.Dialer(b.Dial), kgo.DefaultProduceTopic("orders"))
 		if err != nil {
 			return err
@@ -24,5 +24,5 @@ func TestEachResult(t *testing.T) {
 			}
 		}
 		return results.FirstErr()
-	}, fencepost.SweepBroker(fencepost.Topic("orders", 3)))
+	}, kafkatest.SweepBroker(kafkatest.Topic("orders", 3)))
 }

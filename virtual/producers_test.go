@@ -7,28 +7,28 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 type (
-	producer = func(context.Context, *fencepost.Broker) error
+	producer = func(context.Context, *kafkatest.Broker) error
 	sender   func(ctx context.Context, client *kgo.Client, order string) error
 )
 
-func newClient(b *fencepost.Broker, options ...kgo.Opt) (*kgo.Client, error) {
+func newClient(b *kafkatest.Broker, options ...kgo.Opt) (*kgo.Client, error) {
 	return kgo.NewClient(append([]kgo.Opt{kgo.SeedBrokers(b.Addr()), kgo.DefaultProduceTopic("orders")}, options...)...)
 }
 
 // threeOrders returns a producer whose client is set up correctly.
 func threeOrders(send sender, options ...kgo.Opt) producer {
-	return func(ctx context.Context, b *fencepost.Broker) error {
+	return func(ctx context.Context, b *kafkatest.Broker) error {
 		return sendThree(ctx, b, send, append([]kgo.Opt{kgo.Dialer(b.Dial), kgo.AlwaysRetryEOF()}, options...)...)
 	}
 }
 
-func sendThree(ctx context.Context, b *fencepost.Broker, send sender, options ...kgo.Opt) error {
+func sendThree(ctx context.Context, b *kafkatest.Broker, send sender, options ...kgo.Opt) error {
 	client, err := newClient(b, options...)
 	if err != nil {
 		return err
@@ -42,14 +42,14 @@ func sendThree(ctx context.Context, b *fencepost.Broker, send sender, options ..
 	return nil
 }
 
-func withoutDial(ctx context.Context, b *fencepost.Broker) error { return sendThree(ctx, b, sendOnce) }
+func withoutDial(ctx context.Context, b *kafkatest.Broker) error { return sendThree(ctx, b, sendOnce) }
 
-func withoutRetryEOF(ctx context.Context, b *fencepost.Broker) error {
+func withoutRetryEOF(ctx context.Context, b *kafkatest.Broker) error {
 	return sendThree(ctx, b, sendOnce, kgo.Dialer(b.Dial))
 }
 
 func closesIf(closes func(error) bool) producer {
-	return func(ctx context.Context, b *fencepost.Broker) error {
+	return func(ctx context.Context, b *kafkatest.Broker) error {
 		client, err := newClient(b, kgo.Dialer(b.Dial))
 		if err != nil {
 			return err
@@ -164,7 +164,7 @@ func hangAfterError(ctx context.Context, client *kgo.Client, order string) error
 
 // reportsAll writes to two partitions in one request, and returns the first error. isWritten says which records it reports as written.
 func reportsAll(isWritten func(own, ofFirst error) bool) producer {
-	return func(ctx context.Context, b *fencepost.Broker) error {
+	return func(ctx context.Context, b *kafkatest.Broker) error {
 		client, err := newClient(b, kgo.Dialer(b.Dial), kgo.AlwaysRetryEOF(), kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.ManualFlushing())
 		if err != nil {
 			return err
@@ -190,7 +190,7 @@ func reportsAll(isWritten func(own, ofFirst error) bool) producer {
 
 // manyInFlight writes many batches to one partition without waiting for each.
 func manyInFlight(options ...kgo.Opt) producer {
-	return func(ctx context.Context, b *fencepost.Broker) error {
+	return func(ctx context.Context, b *kafkatest.Broker) error {
 		client, err := newClient(b, append(options, kgo.Dialer(b.Dial), kgo.ProducerBatchMaxBytes(512))...)
 		if err != nil {
 			return err
@@ -219,7 +219,7 @@ func secondAttempt(order string) *kgo.Record { return kgo.StringRecord(order + "
 func deadLetter(order string) *kgo.Record { return &kgo.Record{Topic: "wide", Value: []byte(order)} }
 
 // heartbeats sends equal records without waiting for each, and returns their errors.
-func heartbeats(ctx context.Context, b *fencepost.Broker) error {
+func heartbeats(ctx context.Context, b *kafkatest.Broker) error {
 	client, err := newClient(b, kgo.Dialer(b.Dial), kgo.AlwaysRetryEOF(), givesUp)
 	if err != nil {
 		return err

@@ -7,9 +7,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/ended"
 	"github.com/fencepostmq/fencepost/internal/fault"
-	"github.com/fencepostmq/fencepost/internal/sweep/cell"
-	"github.com/fencepostmq/fencepost/internal/sweep/judge"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 )
 
@@ -18,7 +17,7 @@ const (
 	notClosed    = "goroutines were left behind, probably those of a client that was never closed: call defer client.Close() in the function"
 
 	adviceOnHang    = "return an error that no retry cures, and give each request a timeout. If a call of the client never returns, look for a later version of it"
-	adviceOnKeeping = `if the function keeps a failed record for its next run, and consumers drop duplicates, fencepost.SweepSkip("fatal") accepts that`
+	adviceOnKeeping = `if the function keeps a failed record for its next run, and consumers drop duplicates, %s.SweepSkip("fatal") accepts that`
 )
 
 // patience is the time after a fault from which an error counts as a deadline, and not as a missing retry.
@@ -35,7 +34,11 @@ type result struct {
 	reaction    fault.Reaction // to the cell's rule
 	verdict     verdict.Report
 	criteria    verdict.Criteria
-	profile     cell.Profile // only without faults
+	api         string // the package by which messages name an option
+
+	// These are set only without faults.
+	workload ended.Workload
+	shared   ended.SharedPartition
 }
 
 // checkWithoutFaults returns an error unless the run has done everything right.
@@ -44,7 +47,7 @@ func (r *result) checkWithoutFaults() error {
 	if problem == "" {
 		return nil
 	}
-	lines := append([]string{problem}, verdict.MissingTopicsInGo(&r.verdict)...)
+	lines := append([]string{problem}, verdict.MissingTopicsInGo(&r.verdict, r.api)...)
 	if r.connections == 0 {
 		lines = append(lines, "no client has connected: "+adviceOnDial)
 	} else if r.hung {
@@ -61,7 +64,7 @@ func (r *result) problemWithoutFaults() string {
 		return notClosed
 	case !r.verdict.State.Passed():
 		return "not every record is written exactly once:\n" + strings.TrimSpace(r.verdict.String())
-	case r.profile.Produces == 0:
+	case r.workload.Produces == 0:
 		return "the function produced nothing"
 	case len(r.verdict.Topics) == 0:
 		return verdict.AllIgnored
@@ -83,20 +86,20 @@ func (r *result) ending() string {
 }
 
 // judge describes the outcome of a cell, and reports whether it breaks the cell. skipped has the patterns of SweepSkip.
-func (r *result) judge(c cell.Cell, skipped []string) (report string, breaks bool) {
-	end := judge.End{Hung: r.hung, Reached: r.hasFired()}
+func (r *result) judge(c ended.Cell, skipped []string) (report string, breaks bool) {
+	end := ended.End{Hung: r.hung, Reached: r.hasFired()}
 	v := r.verdict
 	if r.err != nil {
 		end.Code = 1
 		v = verdict.AfterFailure(v)
 	}
-	outcome, breaks := judge.JudgeVerdict(c, end, &v, r.criteria.Expect)
+	outcome, breaks := ended.Judge(c, end, &v, r.criteria.Expect)
 	lines := []string{fmt.Sprintf("%s: with the fault %q, %s", outcome, c.Rule, r.ending())}
 	switch outcome {
-	case cell.Hung: // the verdict would call the records in flight missing
+	case ended.Hung: // the verdict would call the records in flight missing
 		lines = append(lines, "to do: "+adviceOnHang)
 		breaks = true // also in a lenient cell: unlike in real time, a slow client cannot explain it
-	case cell.ProgramFailed:
+	case ended.ProgramFailed:
 		if breaks {
 			var line string
 			line, breaks = r.judgeError(c)
@@ -105,15 +108,15 @@ func (r *result) judge(c cell.Cell, skipped []string) (report string, breaks boo
 	default:
 		lines = append(lines, strings.TrimSpace(v.String()))
 	}
-	if cell.IsCombined(c) && judge.IsLoss(outcome, &v) {
-		breaks = !slices.ContainsFunc(skipped, func(pattern string) bool { return cell.MatchesFailedSend(c, pattern) })
+	if ended.IsCombined(c) && ended.IsLoss(outcome, &v) {
+		breaks = !slices.ContainsFunc(skipped, func(pattern string) bool { return ended.MatchesFailedSend(c, pattern) })
 		if breaks {
-			lines = append(lines, adviceOnKeeping)
+			lines = append(lines, fmt.Sprintf(adviceOnKeeping, r.api))
 		}
 	}
 	if r.reaction.Outlasted != nil {
-		u := judge.NotGivenUp(r.reaction.Outlasted)
-		lines = append(lines, fmt.Sprintf("not tried: %s: %s", u.What, u.Why))
+		what, why := ended.NotGivenUp(r.reaction.Outlasted)
+		lines = append(lines, fmt.Sprintf("not tried: %s: %s", what, why))
 	}
 	if r.leaked && !r.hung { // a function that hangs has had no chance to close its client
 		lines, breaks = append(lines, notClosed), true
@@ -124,13 +127,13 @@ func (r *result) judge(c cell.Cell, skipped []string) (report string, breaks boo
 func (r *result) hasFired() bool { return !r.reaction.FiredAt.IsZero() }
 
 // judgeError decides about an error after a fault that a retry cures.
-func (r *result) judgeError(c cell.Cell) (line string, breaks bool) {
+func (r *result) judgeError(c ended.Cell) (line string, breaks bool) {
 	excuse := r.excuseOfError()
 	if excuse == "" {
-		return "to do: " + judge.AdviceAfterFailure(c), true
+		return "to do: " + ended.AdviceAfterFailure(c), true
 	}
 	if r.criteria.Strict {
-		return "to do: " + judge.AdviceAfterFailure(c) + "; without fencepost.Strict this error passes, because " + excuse, true
+		return "to do: " + ended.AdviceAfterFailure(c) + "; without " + r.api + ".Strict this error passes, because " + excuse, true
 	}
 	return "the error passes, because " + excuse + "; a record that has failed may be stored once, or not at all", false
 }

@@ -1,18 +1,17 @@
 // Package virtual tests a producer with every kind of fault, in the virtual time of [testing/synctest]. Timeouts and backoffs take no
 // real time there, so the client keeps its production settings.
 //
-// It is apart from the package fencepost, because it imports testing. The command "fencepost docs go-test" prints its manual.
+// It is apart from the package kafkatest, because it imports testing. The command "fencepost docs go-test" prints its manual.
 package virtual
 
 import (
 	"context"
+	"slices"
 	"testing"
 	"time"
 
-	"github.com/fencepostmq/fencepost"
-	"github.com/fencepostmq/fencepost/internal/sweep/cell"
-	"github.com/fencepostmq/fencepost/internal/sweep/intest"
-	"github.com/fencepostmq/fencepost/internal/sweep/lists"
+	"github.com/fencepostmq/fencepost/internal/ended"
+	"github.com/fencepostmq/fencepost/kafkatest"
 )
 
 const (
@@ -32,13 +31,13 @@ const (
 //
 // A cell fails unless every record is written exactly once, or produce returns an error. An error is right after a fatal error, an outage
 // or a fault at a commit. After another fault it is right if the client has sent the request again, if a second has passed, or if no record
-// had been sent; the option [fencepost.Strict] rejects these three. An error never excuses a duplicate, or the loss of a record that
-// [fencepost.Broker.ExpectStored] has named. A function that does not return fails every cell.
+// had been sent; the option [kafkatest.Strict] rejects these three. An error never excuses a duplicate, or the loss of a record that
+// [kafkatest.Broker.ExpectStored] has named. A function that does not return fails every cell.
 //
-// The options are those of [fencepost.Sweep]. SweepAll is implied, and the default of SweepDelay is a minute.
-func Sweep(t *testing.T, produce func(ctx context.Context, b *fencepost.Broker) error, options ...fencepost.SweepOption) {
+// The default of [kafkatest.SweepDelay] is a minute.
+func Sweep(t *testing.T, produce func(ctx context.Context, b *kafkatest.Broker) error, options ...kafkatest.SweepOption) {
 	t.Helper()
-	config := intest.Config[fencepost.Option]{Delay: defaultDelay}
+	config := ended.Settings[kafkatest.Option]{Delay: defaultDelay}
 	for _, option := range options {
 		option(&config)
 	}
@@ -53,25 +52,25 @@ func Sweep(t *testing.T, produce func(ctx context.Context, b *fencepost.Broker) 
 		t.Fatalf("fencepost: even without faults, %v", err)
 	}
 
-	workload := base.profile.Workload
-	trials := base.profile.TrialsOfEnded(config.Delay, cell.VirtualOutage)
-	trials = lists.Filter(trials, func(trial cell.Trial) bool { return config.Includes(trial.Cell) })
-	if len(trials) == 0 {
+	workload := base.workload
+	cells := ended.AllCells(workload, base.shared, config.Delay, ended.VirtualOutage)
+	cells = slices.DeleteFunc(cells, func(c ended.Cell) bool { return !config.Includes(c) })
+	if len(cells) == 0 {
 		t.Fatal("fencepost: SweepOnly and SweepSkip leave no cell; see fencepost docs cells#select-and-allow-cells")
 	}
 
 	faulty := plain
 	faulty.expected, faulty.skipped = workload, config.Skip
 	// A cell may hit every Produce, and each then costs a timeout and a backoff. Another may have a long outage.
-	faulty.limit += cell.VirtualOutage + time.Duration(workload.Produces)*2*max(config.Delay, defaultDelay)
-	for _, trial := range trials {
-		faulty.trial = &trial
-		t.Run(trial.Name(), func(t *testing.T) {
+	faulty.limit += ended.VirtualOutage + time.Duration(workload.Produces)*2*max(config.Delay, defaultDelay)
+	for _, cell := range cells {
+		faulty.cell = &cell
+		t.Run(cell.Name(), func(t *testing.T) {
 			t.Helper()
 			err = testCell(t, faulty)
 		})
 		if err != nil {
-			t.Fatalf("fencepost: the sweep has stopped at %s", trial.Name())
+			t.Fatalf("fencepost: the sweep has stopped at %s", cell.Name())
 		}
 	}
 }
@@ -84,7 +83,7 @@ func testCell(t *testing.T, r run) error {
 		t.Error(err)
 		return err
 	}
-	if report, breaks := result.judge(r.trial.Cell, r.skipped); breaks {
+	if report, breaks := result.judge(*r.cell, r.skipped); breaks {
 		t.Error(report)
 	} else {
 		t.Log(report)

@@ -9,19 +9,19 @@ import (
 	"testing"
 	"time"
 
-	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 var (
-	strict     = []fencepost.Option{fencepost.Strict()}
-	wide       = []fencepost.Option{fencepost.Topic("wide", 2)}
+	strict     = []kafkatest.Option{kafkatest.Strict()}
+	wide       = []kafkatest.Option{kafkatest.Topic("wide", 2)}
 	longOutage = []string{"long-outage"}
 )
 
 var sweeps = map[string]struct {
 	produce producer
-	broker  []fencepost.Option
+	broker  []kafkatest.Option
 	only    []string
 	skip    []string
 	cell    string // for go test -run
@@ -34,7 +34,7 @@ var sweeps = map[string]struct {
 		"not tried: a send that the client gives up", "kgo.RecordDeliveryTimeout",
 	}},
 	"transactional": {produce: threeOrders(sendInTransaction, kgo.TransactionalID("t")), passes: true, want: []string{"end_txn/after/delay/first"}},
-	"three brokers": {produce: threeOrders(sendOnce), broker: []fencepost.Option{fencepost.Brokers(3)}, passes: true, want: []string{"produce/after/lose/first"}},
+	"three brokers": {produce: threeOrders(sendOnce), broker: []kafkatest.Option{kafkatest.Brokers(3)}, passes: true, want: []string{"produce/after/lose/first"}},
 	"two partitions": {
 		produce: threeOrders(sendToTwoPartitions, kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.DefaultProduceTopic("wide")),
 		broker:  wide, passes: true,
@@ -42,7 +42,7 @@ var sweeps = map[string]struct {
 	},
 	"one cell by its name": {produce: threeOrders(sendOnce), cell: "produce/after/drop/last", passes: true, want: []string{"1 response lost"}},
 	"duplicates allowed": {
-		produce: threeOrders(sendOnce, kgo.DisableIdempotentWrite()), broker: []fencepost.Option{fencepost.Expect("at-least-once")},
+		produce: threeOrders(sendOnce, kgo.DisableIdempotentWrite()), broker: []kafkatest.Option{kafkatest.Expect("at-least-once")},
 		passes: true, want: []string{"is at least once"},
 	},
 
@@ -58,7 +58,7 @@ var sweeps = map[string]struct {
 
 	"gives up at EOF": {produce: withoutRetryEOF, only: []string{"init_producer_id"}, passes: true, want: []string{"passes, because no record had been sent"}},
 	"gives up at EOF, strict": {
-		produce: withoutRetryEOF, broker: strict, want: []string{"has reported the error", "kgo.AlwaysRetryEOF()", "without fencepost.Strict this error passes"},
+		produce: withoutRetryEOF, broker: strict, want: []string{"has reported the error", "kgo.AlwaysRetryEOF()", "without kafkatest.Strict this error passes"},
 	},
 	"a deadline":         {produce: threeOrders(withDeadline), passes: true, want: []string{"passes, because the function has waited", "stored once, or not at all"}},
 	"a deadline, strict": {produce: threeOrders(withDeadline), broker: strict, only: []string{"drop"}, want: []string{"let the client retry for longer"}},
@@ -77,7 +77,7 @@ var sweeps = map[string]struct {
 	"a loop around a deadline": {produce: threeOrders(inLoop(withDeadline)), only: longOutage, want: []string{`duplicated: with the fault "outage 10m0s after`}},
 	"a loop with new values":   {produce: threeOrders(inLoop(withTime), givesUp), only: longOutage, want: []string{`wrong count: with the fault "outage 10m0s after`}},
 	"a loop, at least once": {
-		produce: threeOrders(inLoop(sendOnce), givesUp), broker: []fencepost.Option{fencepost.Expect("at-least-once")}, passes: true, want: []string{"is at least once"},
+		produce: threeOrders(inLoop(sendOnce), givesUp), broker: []kafkatest.Option{kafkatest.Expect("at-least-once")}, passes: true, want: []string{"is at least once"},
 	},
 	"a loop around a transaction": {
 		produce: threeOrders(inLoop(abortAfterError), kgo.TransactionalID("t"), kgo.RecordRetries(3)), only: longOutage, passes: true,
@@ -88,10 +88,10 @@ var sweeps = map[string]struct {
 		produce: threeOrders(inLoop(sendOnce), givesUp), skip: []string{"outage"}, passes: true, want: []string{"produce/after/drop"}, not: longOutage,
 	},
 	"ignores a timeout": {produce: threeOrders(ignoreTimeout, givesUp), only: longOutage, want: []string{
-		`missing: with the fault "outage 10m0s before`, `fencepost.SweepSkip("fatal") accepts that`,
+		`missing: with the fault "outage 10m0s before`, `kafkatest.SweepSkip("fatal") accepts that`,
 	}},
 	"a second attempt that differs": {
-		produce: threeOrders(resendsAs(secondAttempt), givesUp), broker: []fencepost.Option{fencepost.Expect("at-least-once")}, only: longOutage, passes: true,
+		produce: threeOrders(resendsAs(secondAttempt), givesUp), broker: []kafkatest.Option{kafkatest.Expect("at-least-once")}, only: longOutage, passes: true,
 		want: []string{`undecided: with the fault "outage 10m0s before`},
 	},
 	"a dead letter": {produce: threeOrders(resendsAs(deadLetter), givesUp), broker: wide, only: longOutage, passes: true, want: []string{`undecided: with the fault "outage 10m0s before`}},
@@ -101,7 +101,7 @@ var sweeps = map[string]struct {
 	},
 	"hangs in a lenient cell": {produce: threeOrders(hangAfterError, givesUp), only: longOutage, want: []string{`hung: with the fault "outage 10m0s before`}},
 	"many in flight": {
-		produce: manyInFlight(), broker: []fencepost.Option{fencepost.Ordered()}, only: longOutage, passes: true,
+		produce: manyInFlight(), broker: []kafkatest.Option{kafkatest.Ordered()}, only: longOutage, passes: true,
 		want: []string{`exactly once: with the fault "outage 10m0s before`, `exactly once: with the fault "outage 10m0s after`, "not tried"},
 	},
 	"many in flight, and gives up": {produce: manyInFlight(givesUp), only: longOutage, passes: true, want: []string{"program failed: "}, not: []string{"not tried"}},
@@ -124,20 +124,20 @@ var sweeps = map[string]struct {
 	"not closed after an error": {produce: closesIf(func(err error) bool { return err == nil }), only: []string{"fatal"}, want: []string{"never closed"}},
 	"retries for ever":          {produce: threeOrders(retryForEver), only: []string{"fatal"}, want: []string{"hung: ", "retries or waits for ever"}},
 	"client retries for ever": {
-		produce: threeOrders(sendOnce), broker: []fencepost.Option{fencepost.Fault("drop after produce times=all")},
+		produce: threeOrders(sendOnce), broker: []kafkatest.Option{kafkatest.Fault("drop after produce times=all")},
 		want: []string{"did not return within 1h0m0s of virtual time", "retries or waits for ever"},
 	},
-	"missing topic": {produce: threeOrders(sendOnce, kgo.DefaultProduceTopic("other")), want: []string{`fencepost.Topic("other", 1)`}},
-	"no record":     {produce: func(context.Context, *fencepost.Broker) error { return nil }, want: []string{"produced nothing"}},
+	"missing topic": {produce: threeOrders(sendOnce, kgo.DefaultProduceTopic("other")), want: []string{`kafkatest.Topic("other", 1)`}},
+	"no record":     {produce: func(context.Context, *kafkatest.Broker) error { return nil }, want: []string{"produced nothing"}},
 	"no cell":       {produce: threeOrders(sendOnce), only: []string{"dorp"}, want: []string{"leave no cell"}},
-	"a port":        {produce: threeOrders(sendOnce), broker: []fencepost.Option{fencepost.HTTP("127.0.0.1:0")}, want: []string{"uses the network"}},
+	"a port":        {produce: threeOrders(sendOnce), broker: []kafkatest.Option{kafkatest.Listen("127.0.0.1:0")}, want: []string{"uses the network"}},
 }
 
 // TestSweep runs each sweep in a process of its own, because most have to fail their test.
 func TestSweep(t *testing.T) {
 	const variable = "FENCEPOST_TEST_SWEEP"
 	if c, ok := sweeps[os.Getenv(variable)]; ok {
-		Sweep(t, c.produce, fencepost.SweepBroker(append(c.broker, fencepost.Topic("orders", 1))...), fencepost.SweepOnly(c.only...), fencepost.SweepSkip(c.skip...))
+		Sweep(t, c.produce, kafkatest.SweepBroker(append(c.broker, kafkatest.Topic("orders", 1))...), kafkatest.SweepOnly(c.only...), kafkatest.SweepSkip(c.skip...))
 		return
 	}
 	for name, c := range sweeps {
@@ -168,7 +168,7 @@ func TestSweep(t *testing.T) {
 func TestRetryWithoutPause(t *testing.T) {
 	var stop atomic.Bool
 	defer stop.Store(true)
-	spin := func(context.Context, *fencepost.Broker) error {
+	spin := func(context.Context, *kafkatest.Broker) error {
 		for !stop.Load() {
 		}
 		return nil

@@ -12,6 +12,7 @@ import (
 
 	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/recordfile"
+	"github.com/fencepostmq/fencepost/internal/server"
 	"github.com/fencepostmq/fencepost/internal/sweep/confine"
 	"github.com/fencepostmq/fencepost/internal/sweep/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
@@ -125,7 +126,7 @@ func committedLines(b stage.Broker, topic string, limit int) (lines []byte, coun
 	var out bytes.Buffer
 	encoder := json.NewEncoder(text.JSONWriter{Writer: &out})
 	errEnough := errors.New("enough records")
-	err = stage.InternalsOf(b).ReadBack(topic, true).Records(context.Background(), func(r *fencepost.Record) error {
+	err = server.Of(b).Journal.ReadBack(topic, true).Records(context.Background(), func(r *fencepost.Record) error {
 		if count == limit {
 			return errEnough
 		}
@@ -154,7 +155,7 @@ func whyNoRecords(b *usedBroker, topic string) string {
 			"If the address is in its code, add that, as in --listen " + usualBroker.String()
 	}
 	var others []string
-	for _, name := range stage.InternalsOf(b).Topics() {
+	for _, name := range server.Of(b).Topics() {
 		if _, count, _ := committedLines(b, name, 1); count > 0 {
 			others = append(others, name)
 		}

@@ -168,18 +168,9 @@ func (f *sweepFlags) sweepOptions(changed func(string) bool) (o sweep.Options, e
 	return f.addTo(o), nil
 }
 
-var brokerOptions = sweep.BrokerOptions[fencepost.Option]{
-	CountWorkload:   fencepost.CountWorkload,
-	OnKill:          fencepost.OnKill,
-	OnPause:         fencepost.OnPause,
-	HTTP:            fencepost.HTTP,
-	UnknownProducer: fencepost.UnknownProducer,
-	Fault:           fencepost.Fault,
-}
-
 // launch starts the broker of one run. Flags override the defaults.
 func (f *commonFlags) launch(l stage.Launch, changed func(string) bool, defaults ...fencepost.Option) (play.Broker, error) {
-	options := slices.Concat(brokerOptions.For(l), defaults, f.schemas.options("", l.Run), f.options(changed, l.Run))
+	options := slices.Concat(l.Options(fencepost.HTTP), defaults, f.schemas.options("", l.Run), f.options(changed, l.Run))
 	for _, address := range l.Listen {
 		options = append(options, fencepost.Listen(address))
 	}

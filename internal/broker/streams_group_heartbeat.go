@@ -83,10 +83,10 @@ func checkTopologyTopics(t *kmsg.StreamsGroupHeartbeatRequestTopology) *apiError
 		}
 		for _, name := range names {
 			if isInternal(name) {
-				return errorf(kerr.StreamsInvalidTopology, "Use of Kafka internal topics %s in a Kafka Streams topology is prohibited.", name)
+				return errorf(group.ErrInvalidTopology, "Use of Kafka internal topics %s in a Kafka Streams topology is prohibited.", name)
 			}
 			if topicNameProblem(name) != "" {
-				return errorf(kerr.StreamsInvalidTopology, "Topic names %s are not valid topic names.", name)
+				return errorf(group.ErrInvalidTopology, "Topic names %s are not valid topic names.", name)
 			}
 		}
 	}

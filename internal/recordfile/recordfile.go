@@ -32,7 +32,7 @@ const (
 	// MaxRecords is the highest number of records in a file or a body.
 	MaxRecords = 5_000_000
 	// AnyPartition is the partition of a record for which the input names none.
-	AnyPartition = -1
+	AnyPartition = readback.AnyPartition
 )
 
 // A File is the content of a file of records.

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/fencepostmq/fencepost/internal/ended"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/faults"
@@ -23,7 +24,7 @@ func (o *Options) allTrials(b *baseline.Baseline) ([]cell.Trial, []cell.Untried)
 		faults.MarkQuick(all)
 		return append(all, o.namedKills(b)...), append(b.Profile.HiddenCalls(), left...)
 	}
-	all := b.Profile.TrialsOfEnded(o.Delay, cell.OutageWithin(b.Timeout()))
+	all := b.Profile.TrialsOfEnded(o.Delay, ended.OutageWithin(b.Timeout()))
 	faults.MarkQuickEnded(all)
 	return all, nil
 }
@@ -43,7 +44,7 @@ const sweepAgain = "if a fix has removed the cell, sweep again without --only"
 func (o *Options) plan(b *baseline.Baseline) (chosen []cell.Trial, left []cell.Untried, err error) {
 	profile, w := &b.Profile, b.Profile.Workload
 	all, left := o.allTrials(b)
-	possible := cell.EndedTrials(cell.PossibleCells(w.Brokers, w.Upstream))
+	possible := cell.EndedTrials(ended.PossibleCells(w.Brokers, w.Upstream))
 	includes, includesService := func(t cell.Trial) bool { return o.includesTrial(b, t) }, func(t cell.Trial) bool { return o.includesService(profile, t) }
 	if b.Program.KeepsRunning() {
 		possible = faults.PossibleServiceTrials(w.Brokers, w.Upstream)

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/ended"
 	"github.com/fencepostmq/fencepost/internal/fault"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
@@ -32,7 +33,7 @@ func cellsOf(trials []cell.Trial) (cells []cell.Cell) {
 }
 
 func TestCells(t *testing.T) {
-	for _, cells := range [][]cell.Cell{cell.PossibleCells(3, false), cellsOf(faults.PossibleServiceTrials(3, false, "DATABASE_URL"))} {
+	for _, cells := range [][]cell.Cell{ended.PossibleCells(3, false), cellsOf(faults.PossibleServiceTrials(3, false, "DATABASE_URL"))} {
 		for _, c := range cells {
 			if _, err := fault.Parse(c.Rule); err != nil && c.Rule != "" || faults.MomentOf(c, "") == "" {
 				t.Errorf("%s: %v, or no moment in %q", c.Name(), err, faults.MomentOf(c, ""))
@@ -43,7 +44,7 @@ func TestCells(t *testing.T) {
 		}
 	}
 	w := cell.Workload{Produces: 3, Inits: 1, HandledProduces: 3, HandledInits: 1, Commits: 3, TxnEnds: 3, Brokers: 3}
-	if slices.ContainsFunc(cell.StrictCells(w, time.Second), cell.IsLenient) || slices.ContainsFunc(append(cell.LenientCells(w), cell.LateCommitCells(w, time.Second)...), func(c cell.Cell) bool { return !cell.IsLenient(c) }) {
+	if slices.ContainsFunc(ended.StrictCells(w, time.Second), ended.IsLenient) || slices.ContainsFunc(append(ended.LenientCells(w), ended.LateCommitCells(w, time.Second)...), func(c cell.Cell) bool { return !ended.IsLenient(c) }) {
 		t.Error("isLenient does not tell the two kinds of cells apart")
 	}
 }
@@ -78,14 +79,14 @@ func TestShards(t *testing.T) {
 	var got []string
 	for i := 1; i <= 3; i++ {
 		s, n := Selection{Shard: Shard{i, 3}}, 1+i
-		plan := cell.EndedTrials(cell.StrictCells(cell.Workload{Produces: n, HandledProduces: n}, time.Second))
-		cells := cellsOf(s.choose(plan, cell.EndedTrials(cell.PossibleCells(0, false)), func(t cell.Trial) bool { return s.Includes(t.Cell) }))
+		plan := cell.EndedTrials(ended.StrictCells(cell.Workload{Produces: n, HandledProduces: n}, time.Second))
+		cells := cellsOf(s.choose(plan, cell.EndedTrials(ended.PossibleCells(0, false)), func(t cell.Trial) bool { return s.Includes(t.Cell) }))
 		if len(cells) < 8 {
 			t.Errorf("shard %d has only %d cells", i, len(cells))
 		}
 		got = append(got, names(cells)...)
 	}
-	for _, name := range names(cell.StrictCells(cell.Workload{Produces: 2, HandledProduces: 2}, time.Second)) {
+	for _, name := range names(ended.StrictCells(cell.Workload{Produces: 2, HandledProduces: 2}, time.Second)) {
 		if !slices.Contains(got, name) {
 			t.Errorf("no shard has %s", name)
 		}

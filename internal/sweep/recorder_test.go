@@ -69,10 +69,7 @@ func (r *recorder) record(t *testing.T, s *recordedSweep) *result.Result {
 }
 
 func (s *recordedSweep) startBroker(l stage.Launch) (play.Broker, error) {
-	options := sweep.BrokerOptions[fencepost.Option]{
-		CountWorkload: fencepost.CountWorkload, OnKill: fencepost.OnKill, OnPause: fencepost.OnPause,
-		HTTP: fencepost.HTTP, UnknownProducer: fencepost.UnknownProducer, Fault: fencepost.Fault,
-	}.For(l)
+	options := l.Options(fencepost.HTTP)
 	for _, address := range l.Listen {
 		options = append(options, fencepost.Listen(address))
 	}

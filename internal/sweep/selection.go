@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/fencepostmq/fencepost/internal/ended"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/faults"
@@ -29,8 +30,7 @@ type Selection struct {
 
 // Includes reports whether the patterns choose a cell.
 func (s Selection) Includes(c cell.Cell) bool {
-	skips := func(pattern string) bool { return c.Matches(pattern) || cell.MatchesPart(c, pattern) }
-	return (len(s.Only) == 0 || slices.ContainsFunc(s.Only, c.Matches)) && !slices.ContainsFunc(s.Skip, skips)
+	return ended.Selects(c, s.Only, s.Skip)
 }
 
 // flags names the flags that choose cells, apart from --quick.
@@ -184,7 +184,7 @@ func possibleTrials(p *spec.Program) []cell.Trial {
 	if p.Requests != "" {
 		return faults.PossibleRequestTrials(p.DependencyNames())
 	}
-	return slices.Concat(cell.EndedTrials(cell.PossibleCells(2, false)), faults.PossibleServiceTrials(2, false, p.DependencyNames()...))
+	return slices.Concat(cell.EndedTrials(ended.PossibleCells(2, false)), faults.PossibleServiceTrials(2, false, p.DependencyNames()...))
 }
 
 // routePattern matches the last part of a pattern if that begins with a method, as a route does.

@@ -13,6 +13,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/ended"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/note"
@@ -72,8 +73,11 @@ type Progress struct {
 	Waiting       string             // what a run that takes long waits for, if Cell is nil
 }
 
+// DefaultSeed is the seed of a sweep. It is fixed, so that two sweeps give the same result.
+const DefaultSeed = 42
+
 // DefaultDelay is the Options.Delay of the command and of the Go API.
-const DefaultDelay = 5 * time.Second
+const DefaultDelay = ended.DefaultDelay
 
 // MaxRepeat is the limit of Options.Repeat.
 const MaxRepeat = 1000

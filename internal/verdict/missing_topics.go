@@ -22,10 +22,10 @@ func MissingTopicNote(topic string) string {
 	return missingTopic(topic, "--topic "+text.Printable(topic))
 }
 
-// MissingTopicsInGo returns the notes of NoteMissingTopics with the option of a Go test in place of the flag.
-func MissingTopicsInGo(r *Report) (notes []string) {
+// MissingTopicsInGo returns the notes of NoteMissingTopics with the option of a Go test in place of the flag. api is the package of that option.
+func MissingTopicsInGo(r *Report, api string) (notes []string) {
 	for _, topic := range r.missingTopics {
-		notes = append(notes, missingTopic(topic, fmt.Sprintf("fencepost.Topic(%q, 1)", topic)))
+		notes = append(notes, missingTopic(topic, fmt.Sprintf("%s.Topic(%q, 1)", api, topic)))
 	}
 	return notes
 }

@@ -221,3 +221,8 @@ const (
 	// Disconnect closes the connection after Reply.Response, which is mostly nil.
 	Disconnect
 )
+
+// HasOnlyRetries reports whether the request is a Produce in which no batch arrives for the first time.
+func (r *Request) HasOnlyRetries() bool {
+	return r.Body.Key() == int16(kmsg.Produce) && !slices.ContainsFunc(r.Batches, func(b Batch) bool { return b.Attempt == 1 })
+}

@@ -7,22 +7,23 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/fencepostmq/fencepost/virtual"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 func TestRealTime(t *testing.T) {
-	fencepost.Sweep(t, func(t *testing.T, b *fencepost.Broker) {
+	fencepost.Sweep(t, func(t *testing.T, b *kafkatest.Broker) {
 		if err := produce(t.Context(), kgo.SeedBrokers(b.Addr())); err != nil {
 			t.Fatal(err)
 		}
-	}, fencepost.SweepSkip("fatal"), fencepost.SweepBroker(fencepost.Topic("orders", 1)))
+	}, kafkatest.SweepSkip("fatal"), kafkatest.SweepBroker(kafkatest.Topic("orders", 1)))
 }
 
 func TestVirtualTime(t *testing.T) {
-	virtual.Sweep(t, func(ctx context.Context, b *fencepost.Broker) error {
+	virtual.Sweep(t, func(ctx context.Context, b *kafkatest.Broker) error {
 		return produce(ctx, kgo.SeedBrokers(b.Addr()), kgo.Dialer(b.Dial))
-	}, fencepost.SweepBroker(fencepost.Topic("orders", 1)))
+	}, kafkatest.SweepBroker(kafkatest.Topic("orders", 1)))
 }
 
 func produce(ctx context.Context, options ...kgo.Opt) error {

@@ -6,12 +6,12 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 // produce writes two orders.
-func produce(t *testing.T, b *fencepost.Broker, options ...kgo.Opt) {
+func produce(t *testing.T, b *kafkatest.Broker, options ...kgo.Opt) {
 	t.Helper()
 	cl, err := kgo.NewClient(append(options, kgo.SeedBrokers(b.Addr()), kgo.DefaultProduceTopic("orders"))...)
 	if err != nil {
@@ -27,15 +27,15 @@ func produce(t *testing.T, b *fencepost.Broker, options ...kgo.Opt) {
 }
 
 func TestWithoutIdempotence(t *testing.T) {
-	b := fencepost.RunT(t, fencepost.Topic("orders", 1), fencepost.Seed(42),
-		fencepost.Fault("disconnect after produce nth=2"))
+	b := kafkatest.RunT(t, kafkatest.Topic("orders", 1), kafkatest.Seed(42),
+		kafkatest.Fault("disconnect after produce nth=2"))
 	produce(t, b, kgo.DisableIdempotentWrite())
 	b.CheckExactlyOnce(t, "orders")
 }
 
 func TestMisspelledTopic(t *testing.T) {
-	b := fencepost.RunT(t, fencepost.Topic("orders", 1), fencepost.Seed(42),
-		fencepost.Fault("disconnect after produce topic=order"))
+	b := kafkatest.RunT(t, kafkatest.Topic("orders", 1), kafkatest.Seed(42),
+		kafkatest.Fault("disconnect after produce topic=order"))
 	produce(t, b)
 	b.CheckExactlyOnce(t, "orders")
 }

@@ -6,7 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/fencepostmq/fencepost/virtual"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"go.uber.org/goleak"
@@ -23,7 +23,7 @@ var retryQuickly = []kgo.Opt{
 }
 
 func TestLostAcks(t *testing.T) {
-	b := fencepost.RunT(t, fencepost.Topic("orders", 1), fencepost.Fault(loseEveryAck))
+	b := kafkatest.RunT(t, kafkatest.Topic("orders", 1), kafkatest.Fault(loseEveryAck))
 
 	if err := run(t.Context(), b.Addr(), 10, retryQuickly...); err != nil {
 		t.Fatal(err)
@@ -36,17 +36,17 @@ func TestLostAcks(t *testing.T) {
 }
 
 func TestLostAcksWithoutIdempotence(t *testing.T) {
-	b := fencepost.RunT(t, fencepost.Topic("orders", 1), fencepost.Fault(loseEveryAck))
+	b := kafkatest.RunT(t, kafkatest.Topic("orders", 1), kafkatest.Fault(loseEveryAck))
 
 	if err := run(t.Context(), b.Addr(), 10, append(retryQuickly, kgo.DisableIdempotentWrite())...); err != nil {
 		t.Fatal(err)
 	}
 
-	v, err := b.Verdict(t.Context(), fencepost.Query{})
+	v, err := b.Verdict(t.Context(), kafkatest.Query{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if v.State != fencepost.NotExactlyOnce || v.Topics[0].Totals["duplicated"] != 10 {
+	if v.State != kafkatest.NotExactlyOnce || v.Topics[0].Totals["duplicated"] != 10 {
 		t.Errorf("want 10 duplicated records, got\n%s", v)
 	}
 }
@@ -54,8 +54,8 @@ func TestLostAcksWithoutIdempotence(t *testing.T) {
 // TestRequestTimeout runs in a synctest bubble, where the client's timeout takes no real time.
 func TestRequestTimeout(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := fencepost.RunT(t, fencepost.InMemory(), fencepost.Topic("orders", 1),
-			fencepost.Fault("drop after produce topic=orders nth=2"))
+		b := kafkatest.RunT(t, kafkatest.InMemory(), kafkatest.Topic("orders", 1),
+			kafkatest.Fault("drop after produce topic=orders nth=2"))
 
 		if err := run(t.Context(), b.Addr(), 10, kgo.Dialer(b.Dial)); err != nil {
 			t.Fatal(err)
@@ -67,7 +67,7 @@ func TestRequestTimeout(t *testing.T) {
 
 // TestEveryFault runs in virtual time, so the client keeps its default timeouts and backoffs.
 func TestEveryFault(t *testing.T) {
-	virtual.Sweep(t, func(ctx context.Context, b *fencepost.Broker) error {
+	virtual.Sweep(t, func(ctx context.Context, b *kafkatest.Broker) error {
 		return run(ctx, b.Addr(), 3, kgo.Dialer(b.Dial))
-	}, fencepost.SweepBroker(fencepost.Topic("orders", 1)))
+	}, kafkatest.SweepBroker(kafkatest.Topic("orders", 1)))
 }

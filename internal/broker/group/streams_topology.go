@@ -19,6 +19,9 @@ const (
 	maxTasks = 100_000
 )
 
+// ErrInvalidTopology is kerr.StreamsInvalidTopology. A user's test may be built with franz-go 1.20, which lacks that.
+var ErrInvalidTopology = &kerr.Error{Message: "STREAMS_INVALID_TOPOLOGY", Code: 130, Description: "The topology is invalid."}
+
 type subtopology = kmsg.StreamsGroupHeartbeatRequestTopologySubtopology
 
 // A topology is the one that the first member of a Streams group has sent. It never changes.
@@ -45,9 +48,9 @@ func newTopology(sent *kmsg.StreamsGroupHeartbeatRequestTopology) (*topology, er
 	}
 	switch {
 	case len(t.index) < len(t.Subtopologies):
-		return nil, errorf(kerr.StreamsInvalidTopology, "two subtopologies have the same id")
+		return nil, errorf(ErrInvalidTopology, "two subtopologies have the same id")
 	case mentions+len(t.topics) > maxTopologyTopics:
-		return nil, errorf(kerr.StreamsInvalidTopology, "the topology has more than %d subtopologies and topics", maxTopologyTopics)
+		return nil, errorf(ErrInvalidTopology, "the topology has more than %d subtopologies and topics", maxTopologyTopics)
 	}
 	t.topics = sortedUnique(t.topics)
 	t.encoded = string((&kmsg.StreamsGroupHeartbeatRequest{Topology: &t.StreamsGroupHeartbeatRequestTopology}).AppendTo(nil))
@@ -60,7 +63,7 @@ func checkSubtopology(s *subtopology) error {
 	}
 	for _, c := range s.StateChangelogTopics {
 		if c.NumPartitions != 0 {
-			return errorf(kerr.StreamsInvalidTopology, "Changelog topic %s must have an undefined partition count, but it is set to %d.", c.Topic, c.NumPartitions)
+			return errorf(ErrInvalidTopology, "Changelog topic %s must have an undefined partition count, but it is set to %d.", c.Topic, c.NumPartitions)
 		}
 	}
 	outside := func(indices []int16, n int) bool {
@@ -68,7 +71,7 @@ func checkSubtopology(s *subtopology) error {
 	}
 	for _, g := range s.CopartitionGroups {
 		if outside(g.SourceTopics, len(s.SourceTopics)) || outside(g.RepartitionSourceTopics, len(s.RepartitionSourceTopics)) {
-			return errorf(kerr.StreamsInvalidTopology, "a copartition group of subtopology %s names a topic that it does not have", s.SubtopologyID)
+			return errorf(ErrInvalidTopology, "a copartition group of subtopology %s names a topic that it does not have", s.SubtopologyID)
 		}
 	}
 	return nil

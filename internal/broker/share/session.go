@@ -8,6 +8,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 )
 
+// errSessionLimit is kerr.ShareSessionLimitReached. A user's test may be built with franz-go 1.20, which lacks that.
+var errSessionLimit = &kerr.Error{Message: "SHARE_SESSION_LIMIT_REACHED", Code: 133, Retriable: true, Description: "There are too many share sessions."}
+
 // maxSessions limits the share sessions of all brokers together. In Kafka each broker has 2000 by default.
 const maxSessions = 10_000
 
@@ -35,7 +38,7 @@ func (s *Store) Open(conn context.Context, m Member) *kerr.Error {
 	defer s.mu.Unlock()
 	s.removeLocked(m)
 	if len(s.sessions) >= maxSessions {
-		return kerr.ShareSessionLimitReached
+		return errSessionLimit
 	}
 	opened := &session{epoch: OpenEpoch + 1}
 	opened.stop = context.AfterFunc(conn, func() {
@@ -85,7 +88,7 @@ func (s *Store) Update(m Member, add, forget []Key) ([]Key, *kerr.Error) {
 	})
 	cached := s.cached + len(keys) - len(current.partitions)
 	if cached > maxPartitions {
-		return nil, kerr.ShareSessionLimitReached
+		return nil, errSessionLimit
 	}
 	s.cached, current.partitions = cached, slices.Clone(keys) // without the capacity for duplicates
 	return current.partitions, nil

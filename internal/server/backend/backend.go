@@ -1,5 +1,5 @@
-// Package backend is the one place in which the brokers in memory and the gateway to a real cluster differ. All other
-// packages use a Backend.
+// Package backend hides how the brokers in memory differ from the gateway to a real cluster. It has the Backend of the first, and
+// the package realcluster has that of the second.
 package backend
 
 import (
@@ -59,9 +59,3 @@ type Backend interface {
 
 // A PortOrder is the order of the brokers' ports, see wire.AdvertisedAddr.
 type PortOrder = interface{ PortIndex(node int32) int32 }
-
-// attached has what Attach connects.
-type attached struct {
-	journal *journal.Journal
-	server  *wire.Server
-}

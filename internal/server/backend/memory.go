@@ -15,15 +15,16 @@ import (
 
 type memory struct {
 	*broker.Broker
-	attached
-	log *zap.Logger
+	journal *journal.Journal
+	server  *wire.Server
+	log     *zap.Logger
 }
 
 // NewMemory returns brokers in memory.
 func NewMemory(o broker.Options) Backend { return &memory{Broker: broker.New(o), log: o.Log} }
 
 func (m *memory) Attach(j *journal.Journal, s *wire.Server, _ *fault.Injector) {
-	m.attached = attached{j, s}
+	m.journal, m.server = j, s
 	m.OnMarker(j.Marker)
 	m.Observe(j)
 }

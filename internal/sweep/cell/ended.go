@@ -1,169 +1,38 @@
 package cell
 
 import (
-	"fmt"
-	"slices"
+	"strings"
 	"time"
 
-	"github.com/fencepostmq/fencepost/internal/verdict"
+	"github.com/fencepostmq/fencepost/internal/ended"
+	"github.com/fencepostmq/fencepost/internal/sweep/naming"
 )
-
-// A Workload counts what a program sends without faults.
-type Workload struct {
-	Produces int               `json:"produces"` // Produce requests
-	Inits    int               `json:"inits"`    // InitProducerId requests
-	Records  map[string]uint64 `json:"records"`  // by topic
-	// Contents has the sums of these records, by topic.
-	Contents map[string]verdict.Contents `json:"-"`
-
-	Commits int `json:"commits,omitempty"`  // OffsetCommit requests
-	TxnEnds int `json:"txn_ends,omitempty"` // EndTxn requests
-	Brokers int `json:"brokers,omitempty"`  // 0 for a single one
-
-	Upstream bool `json:"-"` // the brokers are those of a real cluster
-
-	// These requests reached the broker. Others did not because of the fault rules of a scenario file.
-	HandledProduces int `json:"-"`
-	HandledInits    int `json:"-"`
-}
-
-// requests returns how many Produce and InitProducerId requests a rule of a phase can fire on.
-func (w Workload) requests(phase string) (produces, inits int) {
-	if phase == After {
-		return w.HandledProduces, w.HandledInits
-	}
-	return w.Produces, w.Inits
-}
-
-// A FaultKind is a fault of the sweep, with its action for Produce and for requests to a coordinator.
-type FaultKind struct{ Name, Produce, coordinator string }
-
-// The errors are ones that brokers really return in such a situation.
-var (
-	disconnect = FaultKind{Disconnect, "disconnect", "disconnect"}
-	retriable  = FaultKind{Retriable, "error NOT_LEADER_OR_FOLLOWER", "error COORDINATOR_LOAD_IN_PROGRESS"}
-	FatalError = FaultKind{Fatal, "error INVALID_RECORD", "error CLUSTER_AUTHORIZATION_FAILED"}
-)
-
-func delayFault(delay time.Duration) FaultKind {
-	action := fmt.Sprintf("delay %s", delay)
-	return FaultKind{Delay, action, action}
-}
-
-// AcceptsUnknown reports whether the broker of a cell accepts a first batch that does not begin at sequence 0, as Apache Kafka does. After a
-// fatal error or a long outage, a client may skip the sequences of the batch that it has given up.
-func AcceptsUnknown(c Cell) bool { return c.Fault == Fatal || c.Fault == DeadLetter || IsCombined(c) }
-
-// An outage leaves the partitions without a leader for longer than the retries of many applications take.
-const (
-	OutageAction = "error NOT_LEADER_OR_FOLLOWER"
-	OutageLength = " for=3s"
-)
-
-const CrashAction = "crash 500ms"
-
-// LoseAction loses a batch that was acknowledged with acks=1.
-const LoseAction = "crash lose 500ms"
-
-// CanLose reports whether loseAction is possible.
-func CanLose(w Workload) bool { return w.Produces > 0 && w.Brokers > 1 && !w.Upstream }
-
-// ClusterFaults returns the faults that need several brokers. In a real cluster no leader can be moved.
-func ClusterFaults(w Workload) (kinds []FaultKind) {
-	if w.Brokers > 1 {
-		kinds = append(kinds, FaultKind{Crash, CrashAction, CrashAction})
-	}
-	if w.Brokers > 1 && !w.Upstream {
-		kinds = append(kinds, FaultKind{Move, "move", "move"})
-	}
-	return kinds
-}
-
-// StrictCells returns the cells in which a program that ends has to succeed, unless the error is fatal. Each fault fires before
-// or after the broker handles the first, the middle or the last Produce or InitProducerId request, or the first attempt of
-// every batch. With several brokers, the faults crash and move are added. They also fire on OffsetCommit and EndTxn.
-func StrictCells(w Workload, delay time.Duration) (cells []Cell) {
-	kinds := append([]FaultKind{disconnect, {Drop, "drop", "drop"}, retriable, FatalError, delayFault(delay)}, ClusterFaults(w)...)
-	for _, phase := range Phases {
-		produces, _ := w.requests(phase)
-		for _, f := range kinds {
-			rule := fmt.Sprintf("%s %s produce attempt=1", f.Produce, phase)
-			for _, at := range positions(produces) {
-				cells = append(cells, New("produce", phase, f.Name, at.name, rule+at.condition()))
-			}
-			if produces > 1 { // attempt=1 would also match each retry that has a new timestamp
-				cells = append(cells, New("produce", phase, f.Name, Each, fmt.Sprintf("%s %s produce batch=new times=all", f.Produce, phase)))
-			}
-		}
-	}
-	for _, phase := range Phases {
-		_, inits := w.requests(phase)
-		for _, f := range kinds {
-			if f.Name != Move { // a producer id has no leader
-				cells = append(cells, coordinatorCells("init_producer_id", phase, f, inits)...)
-			}
-		}
-	}
-	return append(cells, w.commitCells(ClusterFaults(w))...)
-}
-
-// LenientCells returns the cells that break only for a lost or duplicated record: an outage, a batch that is lost with its leader, and
-// faults on OffsetCommit and EndTxn that need no second broker.
-func LenientCells(w Workload) (cells []Cell) {
-	if w.Produces > 0 {
-		cells = append(cells, New("produce", Before, Outage, First, OutageAction+" before produce"+OutageLength))
-	}
-	if CanLose(w) {
-		cells = append(cells, New("produce", After, Lose, First, LoseAction+" after produce attempt=1"))
-	}
-	return append(cells, w.commitCells([]FaultKind{disconnect, retriable})...)
-}
-
-// LateCommitCells returns the lenient cells in which a transaction is committed, and the response comes late. They find a program that takes
-// a timeout for a failure. fencepost.Sweep lacks them, because its test reports a timeout with t.Fatal, which no cell can allow.
-func LateCommitCells(w Workload, delay time.Duration) []Cell {
-	return coordinatorCells("end_txn", After, delayFault(delay), w.TxnEnds)
-}
-
-// IsLenient reports whether the cell is one of LenientCells, LateCommitCells or OnePartitionTrials, or is combined.
-func IsLenient(c Cell) bool {
-	switch c.Fault {
-	case Outage, Lose, OnePartition, LongOutage, OnePartitionFatal:
-		return true
-	case Disconnect, Retriable, Delay:
-		return c.API == "offset_commit" || c.API == "end_txn"
-	}
-	return false
-}
-
-func (w Workload) commitCells(kinds []FaultKind) (cells []Cell) {
-	for _, phase := range Phases {
-		for _, f := range kinds {
-			cells = slices.Concat(cells, coordinatorCells("offset_commit", phase, f, w.Commits), coordinatorCells("end_txn", phase, f, w.TxnEnds))
-		}
-	}
-	return cells
-}
-
-func coordinatorCells(api, phase string, f FaultKind, requests int) (cells []Cell) {
-	for _, at := range positions(requests) {
-		cells = append(cells, New(api, phase, f.Name, at.name, fmt.Sprintf("%s %s %s%s", f.coordinator, phase, api, at.condition())))
-	}
-	return cells
-}
-
-// PossibleCells returns the cells of a program that ends and sends everything several times.
-func PossibleCells(brokers int, upstream bool) []Cell {
-	w := Workload{Produces: 3, Inits: 3, HandledProduces: 3, HandledInits: 3, Commits: 3, TxnEnds: 3, Brokers: brokers, Upstream: upstream}
-	return slices.Concat(singleFaultCells(w, time.Second), possibleCombinedCells())
-}
 
 // TrialsOfEnded returns all trials of a program that ends. delay and outage are the lengths of the faults delay and long-outage.
 func (pr *Profile) TrialsOfEnded(delay, outage time.Duration) []Trial {
-	return slices.Concat(
-		EndedTrials(singleFaultCells(pr.Workload, delay)), pr.OnePartitionTrials(), EndedTrials(longOutageCells(pr.Workload, outage)), pr.onePartitionFatalTrials())
+	return EndedTrials(ended.AllCells(pr.Workload, pr.sharedPartition(), delay, outage))
 }
 
-func singleFaultCells(w Workload, delay time.Duration) []Cell {
-	return slices.Concat(StrictCells(w, delay), LenientCells(w), LateCommitCells(w, delay))
+// OnePartitionTrials returns the cell in which one partition of a Produce fails, if the process writes to several in one request.
+func (pr *Profile) OnePartitionTrials() []Trial {
+	return EndedTrials(ended.OnePartitionCells(pr.sharedPartition()))
+}
+
+func (pr *Profile) sharedPartition() ended.SharedPartition {
+	for _, topic := range pr.Outputs {
+		if partition, isKnown := pr.SentTogether[topic]; isKnown {
+			return ended.SharedPartition{Topic: strings.ReplaceAll(topic, naming.PlaceholderRun, "*"), Number: partition}
+		}
+	}
+	return ended.SharedPartition{}
+}
+
+// EndedTrials returns the trials for cells of the package ended. The broker starts with their rules.
+func EndedTrials(cells []Cell) (all []Trial) {
+	for _, c := range cells {
+		action, requests, _ := strings.Cut(c.Rule, " "+c.Phase+" ")
+		point := Point{Phase: c.Phase, Requests: requests, SeveralBatches: ended.NeedsSeveralBatches(c)}
+		all = append(all, Trial{Cell: c, Point: point, Action: Action(action), AtLaunch: true})
+	}
+	return all
 }

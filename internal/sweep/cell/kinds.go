@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/fencepostmq/fencepost/internal/ended"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
 	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 )
@@ -117,7 +118,7 @@ func (k *Kind) HasStepsOf(other *Kind, instance int) bool {
 
 // At returns a trial that is aimed at a record. name is that of Kind.
 func (t Trial) At(name string, record int) Trial {
-	t.Position, t.Kind, t.Record, t.AtLaunch = t.Position+operationSign+name, name, record, false
+	t.Position, t.Kind, t.Record, t.AtLaunch = t.Position+ended.KindSign+name, name, record, false
 	return t
 }
 
@@ -138,9 +139,9 @@ func (pr *Profile) AtStep(k *Kind, s Step, phase, fault string, action Action) T
 		point := Point{Dependency: s.Dependency, Phase: phase, Call: s.Point}
 		return Trial{Cell: New(s.Dependency, phase, fault, strconv.Itoa(s.Number), ""), Point: point, Action: action}.At(k.Name, k.Record)
 	}
-	at := FirstRequest
+	at := ended.FirstRequest
 	if len(pr.Outputs) > 1 {
-		at.name = FirstIn + s.Topic
+		at.Name = FirstIn + s.Topic
 	}
 	t := Target{"produce", TopicCondition([]string{s.Topic}) + FirstAttempt, 1}.Trial(phase, fault, action, at)
 	t.Point.Of = s.Of
@@ -149,12 +150,12 @@ func (pr *Profile) AtStep(k *Kind, s Step, phase, fault string, action Action) T
 
 // KindIn returns the name after the @ of a pattern or of a cell's name, or "".
 func KindIn(pattern string) string {
-	_, name, _ := strings.Cut(pattern, operationSign)
+	_, name, _ := strings.Cut(pattern, ended.KindSign)
 	return name
 }
 
 // WithoutKind returns a pattern, a name or a position of a service's cell up to its @.
 func WithoutKind(pattern string) string {
-	general, _, _ := strings.Cut(pattern, operationSign)
+	general, _, _ := strings.Cut(pattern, ended.KindSign)
 	return general
 }

@@ -1,10 +1,9 @@
 package cell
 
 import (
-	"cmp"
 	"fmt"
-	"strings"
 
+	"github.com/fencepostmq/fencepost/internal/ended"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
@@ -16,24 +15,8 @@ const MaxOperations = 20
 // maxNamed is the number of operations without faults that a report names.
 const maxNamed = 50
 
-// operationSign is in no route and in no topic.
-const operationSign = "@"
-
 // OperationName returns the name of an operation that is not the first of its route, such as POST-graphql@2.
-func OperationName(route string, number int) string { return fmt.Sprint(route, operationSign, number) }
-
-// positionFor returns the position of a cell, without its record, and with the number of its operation only if a pattern has one.
-func (c Cell) positionFor(pattern string) string {
-	operation := c.Position
-	if c.Request != "" {
-		operation = c.Route()
-	}
-	route, number, _ := strings.Cut(operation, operationSign)
-	if strings.Contains(pattern, operationSign) {
-		route += operationSign + cmp.Or(number, "1")
-	}
-	return route + c.Position[len(operation):]
-}
+func OperationName(route string, number int) string { return fmt.Sprint(route, ended.KindSign, number) }
 
 // OperationsLeftOut names the operations beyond that limit.
 func (pr *Profile) OperationsLeftOut() []Untried {

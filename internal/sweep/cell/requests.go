@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/fencepostmq/fencepost/internal/ended"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
 	"github.com/fencepostmq/fencepost/internal/sweep/naming"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
@@ -47,7 +48,7 @@ func (r *RequestProfile) FirstWrite(acts []trace.Act, run string, chosen func(i 
 			return other.Instance != act.Instance || other.Topic != act.Topic || act.Topic == "" && (other.Text != act.Text || other.Writes != act.Writes)
 		}))
 		if act.Topic != "" {
-			return &Point{Phase: Before, Requests: ProducesTo(naming.PlainName(act.Topic, run)) + position{nth: earlier + 1}.condition()}
+			return &Point{Phase: Before, Requests: ProducesTo(naming.PlainName(act.Topic, run)) + ended.Position{Nth: earlier + 1}.Condition()}
 		}
 		for _, c := range r.Calls {
 			points := slices.DeleteFunc(slices.Clone(c.Points), func(p dependency.Point) bool {

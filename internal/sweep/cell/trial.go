@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/fencepostmq/fencepost/internal/ended"
 	"github.com/fencepostmq/fencepost/internal/fault"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
 	"github.com/fencepostmq/fencepost/internal/sweep/naming"
@@ -82,15 +83,15 @@ type Target struct {
 func NewTarget(api, conditions string, requests int) Target { return Target{api, conditions, requests} }
 
 // Trial returns the cell in which an action hits one of the requests.
-func (t Target) Trial(phase, fault string, action Action, at position) Trial {
-	point := Point{Phase: phase, Requests: t.Api + t.Conditions + at.condition()}
-	return Trial{Cell: New(t.Api, phase, fault, at.name, point.Rule(action)), Point: point, Action: action}
+func (t Target) Trial(phase, fault string, action Action, at ended.Position) Trial {
+	point := Point{Phase: phase, Requests: t.Api + t.Conditions + at.Condition()}
+	return Trial{Cell: New(t.Api, phase, fault, at.Name, point.Rule(action)), Point: point, Action: action}
 }
 
 // AtNth returns a trial at the nth of the requests to the broker whose first it hits. It does not change a trial at a call.
 func (t Trial) AtNth(n int) Trial {
 	if t.Point.Requests != "" {
-		t.Point.Requests += position{nth: n}.condition()
+		t.Point.Requests += ended.Position{Nth: n}.Condition()
 		t.Cell = New(t.API, t.Phase, t.Fault, t.Position, t.Point.Rule(t.Action))
 	}
 	return t
@@ -99,9 +100,9 @@ func (t Trial) AtNth(n int) Trial {
 // Trials returns the cells for the first, the middle and the last request. The broker starts with their rules, unless the script has to feed
 // the leading records first.
 func (pr *Profile) Trials(t Target, phase, fault string, action Action) (all []Trial) {
-	for _, at := range positions(t.Requests) {
+	for _, at := range ended.Positions(t.Requests) {
 		trial := t.Trial(phase, fault, action, at)
-		trial.AtLaunch = pr.Leading == 0 || at.nth > 1 || t.Api == "produce" || t.Api == "fetch"
+		trial.AtLaunch = pr.Leading == 0 || at.Nth > 1 || t.Api == "produce" || t.Api == "fetch"
 		all = append(all, trial)
 	}
 	return all
@@ -140,29 +141,12 @@ const MaxOwnCells = 10
 func (pr *Profile) InEachTopic(fault string, action Action) (all []Trial) {
 	for _, topic := range pr.Outputs[:min(len(pr.Outputs), MaxOwnCells)] {
 		if len(pr.Outputs) > 1 {
-			t := Target{"produce", TopicCondition([]string{topic}) + " attempt=1", 1}.Trial(Before, fault, action, position{FirstIn + topic, 1})
+			t := Target{"produce", TopicCondition([]string{topic}) + " attempt=1", 1}.Trial(Before, fault, action, ended.Position{Name: FirstIn + topic, Nth: 1})
 			t.AtLaunch = true
 			all = append(all, t)
 		}
 	}
 	return all
-}
-
-// OnePartitionTrials returns the cell in which one partition of a Produce fails, if the process writes to several in one request.
-func (pr *Profile) OnePartitionTrials() []Trial { return pr.inOnePartition(OnePartition, retriable) }
-
-func (pr *Profile) inOnePartition(fault string, kind FaultKind) []Trial {
-	for _, topic := range pr.Outputs {
-		partition, isKnown := pr.SentTogether[topic]
-		if !isKnown {
-			continue
-		}
-		conditions := fmt.Sprintf("%s partition=%d%s", TopicCondition([]string{topic}), partition, FirstAttempt)
-		t := NewTarget("produce", conditions, 1).Trial(Before, fault, Action(kind.Produce), FirstRequest)
-		t.AtLaunch, t.Point.SeveralBatches = true, true
-		return []Trial{t}
-	}
-	return nil
 }
 
 // TopicCondition returns the condition of a fault rule for topics. It is "" if the rule would become too long.
@@ -199,15 +183,7 @@ func HasWrite(points []dependency.Point) bool {
 	return slices.ContainsFunc(points, func(p dependency.Point) bool { return p.Writes })
 }
 
-func EndedTrials(cells []Cell) (all []Trial) {
-	for _, c := range cells {
-		action, requests, _ := strings.Cut(c.Rule, " "+c.Phase+" ")
-		all = append(all, Trial{Cell: c, Point: Point{Phase: c.Phase, Requests: requests}, Action: Action(action), AtLaunch: true})
-	}
-	return all
-}
-
 // IsFirst reports whether the cell is not at a later request of its kind. The position of a call to a dependency is a number.
 func (t Trial) IsFirst() bool {
-	return t.Position != middle && t.Position != last && t.Position != Each
+	return t.Position != ended.Middle && t.Position != ended.Last && t.Position != Each
 }

@@ -3,6 +3,7 @@ package faults
 import (
 	"slices"
 
+	"github.com/fencepostmq/fencepost/internal/ended"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/pace"
@@ -23,7 +24,7 @@ var aheadFault = &Fault{
 		if why := whyNotAhead(profile); why != nil {
 			return nil, why
 		}
-		return []cell.Trial{cell.NewTarget("offset_commit", "", 1).Trial(cell.After, faultAhead, cell.Hold, cell.FirstRequest)}, nil
+		return []cell.Trial{cell.NewTarget("offset_commit", "", 1).Trial(cell.After, faultAhead, cell.Hold, ended.FirstRequest)}, nil
 	},
 }
 

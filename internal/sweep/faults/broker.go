@@ -3,6 +3,7 @@ package faults
 import (
 	"slices"
 
+	"github.com/fencepostmq/fencepost/internal/ended"
 	"github.com/fencepostmq/fencepost/internal/sweep/cause"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/pace"
@@ -16,9 +17,9 @@ const failedWrites = "writes that fail or lose their response"
 
 var fatalFault = &Fault{
 	Name: cell.Fatal, Class: cell.ClassFailure, Needs: cell.NeedsWrite, Verb: "met", Moment: "a fatal error {}", Tried: failedWrites, Applies: produces, Script: playAbortingRule,
-	AtRequest: &AtRequest{Moment: "a Produce of " + cell.TheProcess + " got a fatal error", Cells: cell.AtProduce(cell.NewHit(cell.Before, cell.Fatal, cell.Action(cell.FatalError.Produce), cell.FirstAttempt))},
+	AtRequest: &AtRequest{Moment: "a Produce of " + cell.TheProcess + " got a fatal error", Cells: cell.AtProduce(cell.NewHit(cell.Before, cell.Fatal, cell.Action(ended.FatalError.Produce), cell.FirstAttempt))},
 	Cells: func(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
-		action := cell.Action(cell.FatalError.Produce)
+		action := cell.Action(ended.FatalError.Produce)
 		return append(profile.Trials(profile.ProduceTarget(), cell.Before, cell.Fatal, action), profile.InEachTopic(cell.Fatal, action)...), nil
 	},
 }
@@ -37,9 +38,9 @@ var disconnectFault = &Fault{
 var outageFault = &Fault{
 	Name: cell.Outage, Class: cell.ClassFailure, Needs: cell.NeedsWrite, Moment: "the partitions had no leader for 3 s", Tried: failedWrites, Script: playRule, Slow: true,
 	Applies:   produces,
-	AtRequest: &AtRequest{Moment: cell.TheProcess + " found no leader for 3 s", Cells: cell.AtProduce(cell.NewHit(cell.Before, cell.Outage, cell.OutageAction, cell.OutageLength))},
+	AtRequest: &AtRequest{Moment: cell.TheProcess + " found no leader for 3 s", Cells: cell.AtProduce(cell.NewHit(cell.Before, cell.Outage, ended.OutageAction, ended.OutageLength))},
 	Cells: func(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
-		return profile.Trials(cell.NewTarget("produce", cell.TopicCondition(profile.Outputs)+cell.OutageLength, min(1, profile.Produces)), cell.Before, cell.Outage, cell.OutageAction), nil
+		return profile.Trials(cell.NewTarget("produce", cell.TopicCondition(profile.Outputs)+ended.OutageLength, min(1, profile.Produces)), cell.Before, cell.Outage, ended.OutageAction), nil
 	},
 }
 
@@ -54,17 +55,17 @@ var loseFault = &Fault{
 	AtRequest: &AtRequest{
 		Moment: "a leader crashed before its followers had a batch of " + cell.TheProcess,
 		Cells: func(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
-			if !cell.CanLose(profile.Workload) {
+			if !ended.CanLose(profile.Workload) {
 				return nil, whyOneBroker(profile, lostBatch, true)
 			}
-			return profile.HitProduces(cell.NewHit(cell.After, cell.Lose, cell.LoseAction, cell.FirstAttempt)), nil
+			return profile.HitProduces(cell.NewHit(cell.After, cell.Lose, ended.LoseAction, cell.FirstAttempt)), nil
 		},
 	},
 	Cells: func(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
-		if !cell.CanLose(profile.Workload) {
+		if !ended.CanLose(profile.Workload) {
 			return nil, whyOneBroker(profile, lostBatch, true)
 		}
-		return profile.Trials(cell.NewTarget("produce", profile.ProduceTarget().Conditions, 1), cell.After, cell.Lose, cell.LoseAction), nil
+		return profile.Trials(cell.NewTarget("produce", profile.ProduceTarget().Conditions, 1), cell.After, cell.Lose, ended.LoseAction), nil
 	},
 	Cause: func(e *cause.Evidence) *cause.Cause {
 		if !e.IsLoss() || e.FailedBefore() {
@@ -82,7 +83,7 @@ var crashFault = &Fault{
 			if profile.Brokers <= 1 {
 				return nil, whyOneBroker(profile, FailedBrokers, false)
 			}
-			return profile.HitProduces(cell.NewHit(cell.After, cell.Crash, cell.CrashAction, cell.FirstAttempt)), nil
+			return profile.HitProduces(cell.NewHit(cell.After, cell.Crash, ended.CrashAction, cell.FirstAttempt)), nil
 		},
 	},
 	Cells: func(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
@@ -94,7 +95,7 @@ var crashFault = &Fault{
 // atCluster returns the cells of a fault that needs several brokers.
 // It returns none if the cluster does not allow the fault. A crash or a move has the same action at a coordinator as at a Produce.
 func atCluster(profile *cell.Profile, name string, targets ...cell.Target) (all []cell.Trial) {
-	for _, f := range cell.ClusterFaults(profile.Workload) {
+	for _, f := range ended.ClusterFaults(profile.Workload) {
 		if f.Name != name {
 			continue
 		}

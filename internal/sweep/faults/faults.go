@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/fencepostmq/fencepost/internal/ended"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/cause"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
@@ -154,11 +155,11 @@ var endedFaults = []*Fault{
 	{Name: cell.Retriable, Class: cell.ClassFailure, Verb: "met", Moment: "a retriable error {}", Tried: failedWrites},
 	{Name: cell.Delay, Class: cell.ClassFailure, Verb: "met", Moment: "a delay {}", Tried: "slow responses"},
 	{
-		Name: cell.LongOutage, Class: cell.ClassFailure, Verb: "met", Moment: "a long outage {}", Tried: "an outage until the client gives up",
+		Name: ended.LongOutage, Class: cell.ClassFailure, Verb: "met", Moment: "a long outage {}", Tried: "an outage until the client gives up",
 		Slow: true, MayGiveUp: true,
 	},
 	{
-		Name: cell.OnePartitionFatal, Class: cell.ClassFailure, Moment: "one partition of a Produce got a fatal error, and the others were stored", Tried: failedWrites,
+		Name: ended.OnePartitionFatal, Class: cell.ClassFailure, Moment: "one partition of a Produce got a fatal error, and the others were stored", Tried: failedWrites,
 		MayGiveUp: true,
 	},
 }
@@ -197,7 +198,7 @@ func ScriptOf(b *baseline.Baseline, c cell.Cell) *play.Script {
 func RulesOf(b *baseline.Baseline, c cell.Cell) *judge.Rules {
 	f := Of(c)
 	rules := &judge.Rules{Moment: MomentOf(c, CallOf(&b.Profile, c)), Class: f.Class, MayGiveUp: f.MayGiveUp}
-	if b.Program.KeepsRunning() { // for a program that ends, judge.JudgeVerdict has the rules
+	if b.Program.KeepsRunning() { // for a program that ends, ended.Judge has the rules
 		rules.Aim, rules.Cause, rules.Judge, rules.Notes = f.Aim, f.Cause, f.Judge, f.Notes
 		rules.IsLenient, rules.Breaks = f.IsLenient(c), f.Breaks
 	}

@@ -3,6 +3,7 @@ package faults
 import (
 	"slices"
 
+	"github.com/fencepostmq/fencepost/internal/ended"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
@@ -68,7 +69,7 @@ func killsAtRequest(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
 		if t.Api == "txn_offset_commit" {
 			continue // the transaction would be aborted, as it is by the kill before its EndTxn
 		}
-		for _, phase := range cell.Phases {
+		for _, phase := range ended.Phases {
 			all = append(all, profile.Request.Trial(profile.Request.Route, cell.NewHit(phase, cell.Kill, "kill", ""), cell.Point{Requests: t.Api}))
 		}
 	}

@@ -3,6 +3,7 @@ package faults
 import (
 	"slices"
 
+	"github.com/fencepostmq/fencepost/internal/ended"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
 	"github.com/fencepostmq/fencepost/internal/sweep/lists"
@@ -66,7 +67,7 @@ func needsKillAfterCommit(profile *cell.Profile, kind int) bool {
 
 // KillAtCommit returns the cell that kills the program at the first commit past a record.
 func KillAtCommit(phase, name string, record int) cell.Trial {
-	t := cell.NewTarget("offset_commit", "", 1).Trial(phase, cell.Kill, "kill", cell.FirstRequest)
+	t := cell.NewTarget("offset_commit", "", 1).Trial(phase, cell.Kill, "kill", ended.FirstRequest)
 	t.Point.Of = lists.At(record)
 	return t.At(name, record)
 }
@@ -95,13 +96,13 @@ func cellsAtStep(profile *cell.Profile, k *cell.Kind, s cell.Step) (all []cell.T
 	}
 	if s.IsProduce() {
 		add(cell.Before, cell.Kill, killInFlight)
-		add(cell.Before, cell.Fatal, cell.Action(cell.FatalError.Produce))
+		add(cell.Before, cell.Fatal, cell.Action(ended.FatalError.Produce))
 		return all
 	}
 	if s.Writes {
 		add(cell.After, cell.Kill, cell.Hold)
 	}
-	for _, phase := range cell.Phases {
+	for _, phase := range ended.Phases {
 		add(phase, string(dependency.Cut), cell.Action(dependency.Cut))
 	}
 	calls := profile.CallsTo(s.Dependency)

@@ -3,6 +3,7 @@ package faults
 import (
 	"slices"
 
+	"github.com/fencepostmq/fencepost/internal/ended"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 )
 
@@ -29,7 +30,7 @@ func lastWriteCells(profile *cell.Profile) (all []cell.Trial) {
 	switch {
 	case last.Nth == 1: // the usual cells, or those of its kind, fail this write
 	case last.IsProduce():
-		add(cell.Fatal, cell.Action(cell.FatalError.Produce))
+		add(cell.Fatal, cell.Action(ended.FatalError.Produce))
 	default:
 		failure := profile.CallsTo(last.Dependency).Kind.Failure()
 		add(string(failure), cell.Action(failure))

@@ -3,6 +3,7 @@ package faults
 import (
 	"slices"
 
+	"github.com/fencepostmq/fencepost/internal/ended"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
@@ -46,7 +47,7 @@ func lateRetryCells(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
 		}
 		action := cell.Action(dependency.Cut)
 		if s.IsProduce() {
-			action = cell.Action(cell.FatalError.Produce)
+			action = cell.Action(ended.FatalError.Produce)
 		}
 		t := profile.AtStep(&profile.Kinds[pair.Kind], s, cell.Before, faultLateRetry, action).For(pair.Older)
 		t.InputEnd = pair.Until

@@ -1,6 +1,7 @@
 package faults
 
 import (
+	"github.com/fencepostmq/fencepost/internal/ended"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
 	"github.com/fencepostmq/fencepost/internal/sweep/lists"
@@ -35,7 +36,7 @@ func midPollCells(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
 		t.Action = cell.Action(ofRecord.Kind.Failure())
 		t.Point.Call.Nth += len(lists.Filter(ofRecord.Points, func(at dependency.Point) bool { return at.Shape == t.Point.Call.Shape }))
 	} else if produces(profile) {
-		t = profile.ProduceTarget().Trial(cell.Before, faultMidPoll, cell.Action(cell.FatalError.Produce), cell.FirstRequest).AtNth(2)
+		t = profile.ProduceTarget().Trial(cell.Before, faultMidPoll, cell.Action(ended.FatalError.Produce), ended.FirstRequest).AtNth(2)
 	} else {
 		return nil, whyNoWrite(profile, midPollTried)
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/fencepostmq/fencepost/internal/ended"
 	"github.com/fencepostmq/fencepost/internal/sweep/cause"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
@@ -37,7 +38,7 @@ func overtakenCells(profile *cell.Profile) (all []cell.Trial, _ []cell.Untried) 
 		return nil, cell.NotTried(overtakenWrite, whyNoCommit(profile), "")
 	}
 	if profile.Produces > 0 {
-		all = append(all, profile.ProduceTarget().Trial(cell.Before, faultOvertaken, cell.Withhold, cell.FirstRequest))
+		all = append(all, profile.ProduceTarget().Trial(cell.Before, faultOvertaken, cell.Withhold, ended.FirstRequest))
 	}
 	isFirstWrite := func(c *cell.Calls, at dependency.Point) bool {
 		return at.Writes && at == c.Points[slices.IndexFunc(c.Points, func(p dependency.Point) bool { return p.Writes })]

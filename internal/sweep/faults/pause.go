@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/ended"
 	"github.com/fencepostmq/fencepost/internal/sweep/cause"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
@@ -41,7 +42,7 @@ func pauseCells(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
 	all := cell.Scripted("fetch", cell.After, cell.Pause)
 	for _, t := range append([]cell.Target{profile.ProduceTarget()}, profile.CommitTargets()...) {
 		if t.Requests > 0 {
-			all = append(all, t.Trial(cell.Before, cell.Pause, cell.Hold, cell.FirstRequest))
+			all = append(all, t.Trial(cell.Before, cell.Pause, cell.Hold, ended.FirstRequest))
 		}
 	}
 	return append(all, profile.AtCalls(cell.Before, cell.Pause, cell.Hold, cell.AnyCall)...), nil

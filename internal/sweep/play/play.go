@@ -91,10 +91,10 @@ type Player struct {
 	dueAssignments int       // with so many, the partitions of the second instance have come back
 }
 
-// An ended is the error with which a script ends early. It is a fact about the program, and no failure of the run.
-type ended recording.Ending
+// An earlyEnd is the error with which a script ends early. It is a fact about the program, and no failure of the run.
+type earlyEnd recording.Ending
 
-func (e ended) Error() string { return "the run has ended: " + string(e) }
+func (e earlyEnd) Error() string { return "the run has ended: " + string(e) }
 
 // Run runs a trial. No process and no directory of it is left when it returns. The recording is never nil.
 func Run(ctx context.Context, at Setting, script *Script, t cell.Trial) (*recording.Recording, error) {
@@ -182,7 +182,7 @@ func (p *Player) config(at Setting) *stage.Config {
 func (p *Player) record() error {
 	s, r := p.Stage, &p.Rec
 	err := s.Err()
-	if e, ok := errors.AsType[ended](err); ok {
+	if e, ok := errors.AsType[earlyEnd](err); ok {
 		r.Ending, err = recording.Ending(e), nil
 	}
 	r.Reached, r.Trace, r.Events, r.Fed = p.Reached(), s.Kafka.Trace.State(), s.Kafka.Trace.Events(), s.Input.Locations()
@@ -226,13 +226,13 @@ func (p *Player) Failed() bool { return p.Stage.Err() != nil }
 func (p *Player) end(e recording.Ending, detail string) {
 	if !p.Failed() {
 		p.Rec.Detail = detail
-		p.Stage.Fail(ended(e))
+		p.Stage.Fail(earlyEnd(e))
 	}
 }
 
 // hasEnded reports whether the script has ended in this way. Then the stage works again, for a last look.
 func (p *Player) hasEnded(e recording.Ending) bool {
-	if p.Stage.Err() != ended(e) {
+	if p.Stage.Err() != earlyEnd(e) {
 		return false
 	}
 	p.Stage.Recover() //nolint:errcheck // it is known

@@ -117,7 +117,7 @@ func (q *RequestPlayer) await(done func(*stage.Snapshot) bool) *stage.Snapshot {
 // awaitUp waits until all processes are ready, and the application takes requests.
 func (q *RequestPlayer) awaitUp() {
 	q.await(func(v *stage.Snapshot) bool { return len(v.Unready) == 0 && q.closed() == "" })
-	if address := q.closed(); address != "" && q.Stage.Err() == ended(recording.TimedOut) {
+	if address := q.closed(); address != "" && q.Stage.Err() == earlyEnd(recording.TimedOut) {
 		q.Rec.Detail = "nothing listens at " + address
 	}
 }

@@ -188,7 +188,7 @@ func (p *Player) surveyReplay() {
 	for input := range at.Fed {
 		p.Rec.Survey.Replays = p.Rec.Survey.Replays && !at.IsSkipped(input)
 	}
-	if _, hasEnded := errors.AsType[ended](s.Err()); hasEnded {
+	if _, hasEnded := errors.AsType[earlyEnd](s.Err()); hasEnded {
 		s.Recover() //nolint:errcheck // the cells show a program that does not start again
 	}
 }

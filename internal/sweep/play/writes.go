@@ -3,6 +3,7 @@ package play
 import (
 	"slices"
 
+	"github.com/fencepostmq/fencepost/internal/ended"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
@@ -42,7 +43,7 @@ func (p *Player) WritesSince(marks []int) (all []cell.Point) {
 // FailAt arms a trap at which a write fails.
 func (p *Player) FailAt(at cell.Point) stage.Trap {
 	if at.Dependency == "" {
-		return p.Stage.Arm(at, cell.Action(cell.FatalError.Produce))
+		return p.Stage.Arm(at, cell.Action(ended.FatalError.Produce))
 	}
 	return p.Stage.Arm(at, cell.Action(dependency.Cut))
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/fencepostmq/fencepost/internal/ended"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
@@ -30,9 +31,9 @@ func heading(r *result.Result, i int) string {
 var harms = map[cell.Outcome]string{
 	cell.Unexpected: "an output appeared that should not exist", cell.WrongValue: "a wrong value was stored", cell.Stalled: "the program stalled",
 	cell.ProgramFailed: "the program failed", cell.Hung: "the program did not finish", cell.CouldNotRun: "the sweep could not finish its run",
-	cell.Undecided:                                "the outputs may be wrong",
-	cell.OutcomeOfKind(verdict.WrongCount):        "the number of records changed",
-	cell.OutcomeOfKind(verdict.CommitUnconfirmed): "a commit was never confirmed",
+	cell.Undecided:                                 "the outputs may be wrong",
+	ended.OutcomeOfKind(verdict.WrongCount):        "the number of records changed",
+	ended.OutcomeOfKind(verdict.CommitUnconfirmed): "a commit was never confirmed",
 }
 
 func harm(r *result.Result, f *result.Finding) string {

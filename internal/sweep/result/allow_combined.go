@@ -3,6 +3,7 @@ package result
 import (
 	"slices"
 
+	"github.com/fencepostmq/fencepost/internal/ended"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 )
@@ -12,12 +13,12 @@ import (
 func allowancesOfCombined(c cell.Cell, excused Excuses) []Allowance {
 	all := slices.Clone(excused.Allowed)
 	for _, a := range excused.Allowed {
-		if cell.MatchesPart(c, a.Pattern) || cell.MatchesFailedSend(c, a.Pattern) {
+		if ended.MatchesPart(c, a.Pattern) || ended.MatchesFailedSend(c, a.Pattern) {
 			all = append(all, Allowance{"*", a.Outcome})
 		}
 	}
-	if slices.ContainsFunc(excused.Skipped, func(pattern string) bool { return cell.MatchesFailedSend(c, pattern) }) {
-		all = append(all, Allowance{"*", cell.OutcomeOfKind(verdict.Missing)}, Allowance{"*", cell.Lost})
+	if slices.ContainsFunc(excused.Skipped, func(pattern string) bool { return ended.MatchesFailedSend(c, pattern) }) {
+		all = append(all, Allowance{"*", ended.OutcomeOfKind(verdict.Missing)}, Allowance{"*", cell.Lost})
 	}
 	return all
 }

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/ended"
 	"github.com/fencepostmq/fencepost/internal/fault"
 	"github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
@@ -17,9 +18,9 @@ import (
 )
 
 var (
-	outageBefore = cell.New("produce", cell.Before, cell.LongOutage, "second", "")
-	outageAfter  = cell.New("produce", cell.After, cell.LongOutage, "second", "")
-	partialFatal = cell.New("produce", cell.Before, cell.OnePartitionFatal, cell.First, "")
+	outageBefore = cell.New("produce", cell.Before, ended.LongOutage, "second", "")
+	outageAfter  = cell.New("produce", cell.After, ended.LongOutage, "second", "")
+	partialFatal = cell.New("produce", cell.Before, ended.OnePartitionFatal, cell.First, "")
 )
 
 // endedRun returns the run of a program that has ended with exit code 0. It has stored none of its three records if the findings have a wrong count.

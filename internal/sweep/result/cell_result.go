@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/fencepostmq/fencepost/internal/ended"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
@@ -76,7 +77,7 @@ func Judge(r *recording.Recording, b *baseline.Baseline, excused Excuses) CellRe
 	if rules.IsLenient {
 		excused.Allowed = allowancesFor(&b.Profile, r.Cell, excused.Allowed)
 	}
-	if cell.IsCombined(r.Cell) {
+	if ended.IsCombined(r.Cell) {
 		excused.Allowed = allowancesOfCombined(r.Cell, excused)
 	}
 	c.conclude(excused)

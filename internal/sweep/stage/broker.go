@@ -2,21 +2,24 @@ package stage
 
 import (
 	"context"
-	"net"
+	"slices"
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/fault"
 	"github.com/fencepostmq/fencepost/internal/readback"
 	"github.com/fencepostmq/fencepost/internal/schema"
+	"github.com/fencepostmq/fencepost/internal/server"
+	"github.com/fencepostmq/fencepost/internal/server/client"
 	"github.com/fencepostmq/fencepost/internal/sweep/process"
 	"github.com/fencepostmq/fencepost/internal/sweep/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/fencepostmq/fencepost/internal/wire"
+	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// A Broker is a running broker, as the root package makes it.
+// A Broker is a running broker, as kafkatest makes it with the option Traced.
 type Broker interface {
 	Bootstrap() string
 	HTTPAddr() string
@@ -37,10 +40,10 @@ type Broker interface {
 	Finish(ctx context.Context)
 	Close() error
 
-	internals() *Internals
+	server.Broker
 }
 
-// Internals are the parts of a broker that a sweep needs and that are not public API. A broker embeds Access to provide them.
+// Internals are the parts of a broker that a sweep needs and that are not public API.
 type Internals struct {
 	Upstream bool // the brokers are those of a real cluster
 	Ordered  bool
@@ -57,15 +60,11 @@ type Internals struct {
 	PartitionOf func(key []byte, partitions int) int
 	// Listeners returns the address of each broker, for each Listen option.
 	Listeners func() [][]string
-	// Pipe connects to broker 1 without a network, as if it listened at a port.
-	Pipe     func(port int32) (net.Conn, error)
-	ReadBack func(topic string, committed bool) *readback.Topic
+	ReadBack  func(topic string, committed bool) *readback.Topic
 	// Aim lets a rule see only some requests.
 	Aim func(rule string, hits func(*wire.Request) bool) error
 	// Reaction returns what has followed the firing of a rule.
 	Reaction func(rule string) (fault.Reaction, error)
-	// SetBootstrap replaces the address that the broker returns as its own. Call it before the program starts.
-	SetBootstrap func(address string)
 	// DisableCompaction lets the brokers in memory keep all records.
 	DisableCompaction func(reason error)
 	// CreateTopic succeeds if the topic exists.
@@ -75,19 +74,47 @@ type Internals struct {
 	WithClient func(ctx context.Context, use func(context.Context, *kgo.Client) error, options ...kgo.Opt) error
 }
 
-// Access hands Internals to this package, and keeps them out of the public API.
-type Access struct{ in *Internals }
+// Traced is the option of a broker that lets a sweep count and follow the requests.
+func Traced(c *server.Config) error {
+	c.Counts = true
+	c.NewTracer = func(next wire.Handler, topicName func([16]byte) string) server.Tracer {
+		t := trace.New(next)
+		t.TopicName = topicName
+		return t
+	}
+	return nil
+}
 
-// NewAccess returns the Access to the parts of a broker.
-func NewAccess(in Internals) Access { return Access{&in} }
+func internalsOf(b Broker) *Internals {
+	s := server.Of(b)
+	schemas, _ := s.Schemas.(*schema.Registry)
+	var declared []string
+	for _, t := range s.Config.Topics {
+		declared = append(declared, t.Name)
+	}
+	return &Internals{
+		Upstream: s.Backend.IsReal(), Ordered: s.Config.Ordered, Declared: declared, Trace: s.Tracer.(*trace.Trace),
+		Criteria: s.Journal.Criteria, ReadBack: s.Journal.ReadBack, Expired: s.Journal.ExpiredTopics,
+		Attached: s.UsedByTests.Load, Unserved: s.Wire.Unserved, Topics: s.Topics, Listeners: s.Listeners, PartitionOf: s.Client.PartitionOf,
+		DisableCompaction: s.Backend.DisableCompaction, Aim: s.Faults.Aim, Reaction: s.Faults.Reaction,
+		Registry: func() (*schema.Registry, bool) { return schemas, s.RegistryURL != "" },
+		CreateTopic: func(name string, partitions int32, configs map[string]string) error {
+			err := s.Backend.CreateTopic(name, partitions, configs)
+			if err != nil && slices.Contains(s.Topics(), name) {
+				return nil
+			}
+			return err
+		},
+		Write: func(ctx context.Context, topic string, records []readback.Record) ([]readback.Record, error) {
+			return s.Client.Write(client.Patient(ctx), topic, records)
+		},
+		WithClient: func(ctx context.Context, use func(context.Context, *kgo.Client) error, options ...kgo.Opt) error {
+			return s.Client.With(client.Patient(ctx), use, options...)
+		},
+	}
+}
 
-// InternalsOf returns the parts of a broker. A simulation replaces some before the run begins.
-func InternalsOf(b Broker) *Internals { return b.internals() }
-
-//lint:ignore U1000 the root package embeds Access, and so implements Broker
-func (a Access) internals() *Internals { return a.in }
-
-// A Launch says how the broker of one run has to start. It has to count its workload, too.
+// A Launch says how the broker of one run has to start.
 type Launch struct {
 	Run    string   // replaces {run} in the names of topics
 	Rule   string   // a fault rule that comes before all others, or ""
@@ -97,6 +124,19 @@ type Launch struct {
 
 	Kill  func()              // for the fault action kill
 	Pause func(time.Duration) // for the fault action pause
+}
+
+// Options returns the options of the broker, apart from its listeners. The user's options come after them, and override them.
+// http is fencepost.HTTP, which this package cannot import.
+func (l Launch) Options(http func(address string) kafkatest.Option) []kafkatest.Option {
+	options := []kafkatest.Option{Traced, kafkatest.OnKill(l.Kill), kafkatest.OnPause(l.Pause), http("127.0.0.1:0")}
+	if l.AcceptsUnknown {
+		options = append(options, kafkatest.UnknownProducer("accept"))
+	}
+	if l.Rule != "" {
+		options = append(options, kafkatest.Fault(l.Rule))
+	}
+	return options
 }
 
 // Env returns the environment variables for a program: the addresses of the broker, and the name of the run.

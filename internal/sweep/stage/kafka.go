@@ -25,7 +25,7 @@ type Kafka struct {
 }
 
 func newKafka(s *Status, b Broker, run string) *Kafka {
-	return &Kafka{Broker: b, Internals: b.internals(), status: s, run: run, numbers: map[int32]int{}}
+	return &Kafka{Broker: b, Internals: internalsOf(b), status: s, run: run, numbers: map[int32]int{}}
 }
 
 // tellApart lets the trace know the instance of a connection by its port.

@@ -46,17 +46,12 @@ func countedAs(req *wire.Request) kmsg.Key {
 	}
 }
 
-// counts reports whether State.Requests counts a request.
-func counts(req *wire.Request) bool {
-	return req.Body.Key() != int16(kmsg.Produce) || slices.ContainsFunc(req.Batches, func(b wire.Batch) bool { return b.Attempt == 1 })
-}
-
 func (t *Trace) beginLocked(x *exchange) {
 	req, l := x.req, &t.state.Lives[x.life]
 	if n := t.waitingLocked(x); n != nil {
 		*n++
 	}
-	if key := countedAs(req); counts(req) {
+	if key := countedAs(req); !req.HasOnlyRetries() {
 		c := t.state.Requests[key]
 		c.Arrived++
 		t.state.Requests[key] = c
@@ -84,7 +79,7 @@ func (t *Trace) endLocked(x *exchange) {
 			t.countResponseLocked(x)
 		}
 	}
-	if key := countedAs(x.req); counts(x.req) && x.reply.Result != nil {
+	if key := countedAs(x.req); !x.req.HasOnlyRetries() && x.reply.Result != nil {
 		c := t.state.Requests[key]
 		c.Handled++
 		t.state.Requests[key] = c

@@ -7,21 +7,18 @@ package trace
 import (
 	"context"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/wire"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// A Trace is the handler before the fault rules. It only passes requests on until Enable is called. It is safe for
-// concurrent use.
+// A Trace is the handler before the fault rules. It is safe for concurrent use.
 type Trace struct {
 	// TopicName returns the name of a topic id. It has to be set before the first request of a share consumer.
 	TopicName func(id [16]byte) string
 
-	next    wire.Handler
-	enabled atomic.Bool
+	next wire.Handler
 
 	mu       sync.Mutex
 	numberOf func(*wire.Conn) int // nil if there is only one instance
@@ -52,9 +49,6 @@ func New(next wire.Handler) *Trace {
 	t.Reset()
 	return t
 }
-
-// Enable begins to follow requests.
-func (t *Trace) Enable() { t.enabled.Store(true) }
 
 // Reset forgets everything but the lives and their requests in flight.
 func (t *Trace) Reset() {
@@ -125,7 +119,7 @@ func (t *Trace) EndTransaction(id string) {
 
 // Handle passes a request on and records it.
 func (t *Trace) Handle(ctx context.Context, req *wire.Request) wire.Reply {
-	if !t.enabled.Load() || req.Mode == wire.Internal {
+	if req.Mode == wire.Internal {
 		return t.next.Handle(ctx, req)
 	}
 	x, instance := exchange{req: req, arrived: time.Now()}, 1

@@ -28,7 +28,6 @@ type program struct {
 func newProgram() *program {
 	p := &program{broker: &broker{}}
 	p.Trace = New(p.broker)
-	p.Enable()
 	p.SetInstances(func(c *wire.Conn) int { return 2 - int(c.ID%2) })
 	return p
 }

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/server"
 	"github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
@@ -159,7 +160,7 @@ func TestExpiredRecords(t *testing.T) {
 					if p.env["FENCEPOST_CELL"] != cmp.Or(cellOfRecord, "none") {
 						return
 					}
-					err := stage.InternalsOf(p.world.Broker).CreateTopic("events", 1, map[string]string{"retention.ms": "60000"})
+					err := server.Of(p.world.Broker).Backend.CreateTopic("events", 1, map[string]string{"retention.ms": "60000"})
 					if err = cmp.Or(err, (&client{proc: p}).newProducer(nil).write("events", []byte("from 1970"))); err != nil {
 						t.Error(err)
 					}

@@ -8,6 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/broker"
+	"github.com/fencepostmq/fencepost/internal/server"
 	"github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
@@ -34,8 +36,10 @@ func declare(o *sweep.Options, topics ...string) {
 	o.Start = func(l stage.Launch) (play.Broker, error) {
 		b, err := start(l)
 		if err == nil {
-			in := stage.InternalsOf(b)
-			in.Declared = append(in.Declared, topics...)
+			c := server.Of(b).Config
+			for _, name := range topics {
+				c.Topics = append(c.Topics, broker.Topic{Name: name})
+			}
 		}
 		return b, err
 	}
@@ -76,7 +80,7 @@ func TestUntestedPartsOfApplication(t *testing.T) {
 		o.Promises, o.Start = nil, func(l stage.Launch) (play.Broker, error) {
 			b, err := start(l)
 			if err == nil {
-				stage.InternalsOf(b).Declared = nil
+				server.Of(b).Config.Topics = nil
 			}
 			return b, err
 		}

@@ -12,6 +12,8 @@ import (
 	"sync/atomic"
 
 	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/internal/server"
+	"github.com/fencepostmq/fencepost/internal/server/backend"
 	"github.com/fencepostmq/fencepost/internal/sweep/process"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 )
@@ -58,7 +60,7 @@ const firstBrokerPort = 9092
 
 func newWorld(d *design, l stage.Launch) (*world, error) {
 	options := []fencepost.Option{
-		fencepost.InMemory(), fencepost.Seed(42), fencepost.CountWorkload(), fencepost.OnKill(l.Kill),
+		fencepost.InMemory(), fencepost.Seed(42), stage.Traced, fencepost.OnKill(l.Kill),
 		fencepost.Topic(d.topic(deadTopic), 1),
 	}
 	for _, topic := range d.inputs() {
@@ -85,7 +87,7 @@ func newWorld(d *design, l stage.Launch) (*world, error) {
 	if err != nil {
 		return nil, err
 	}
-	stage.InternalsOf(b).Listeners = func() (all [][]string) {
+	server.Of(b).Listeners = func() (all [][]string) {
 		for i := range l.Listen {
 			all = append(all, []string{fmt.Sprint("fencepost:", firstBrokerPort+i)})
 		}
@@ -211,7 +213,9 @@ func (w *world) dial(address string) (net.Conn, error) {
 		return nil, err
 	}
 	if port < firstProxyPort {
-		return stage.InternalsOf(w.Broker).Pipe(int32(port))
+		at := backend.Piped
+		at.Port = int32(port)
+		return backend.Pipe(server.Of(w.Broker).Wire, at)
 	}
 	w.mu.Lock()
 	l := w.listeners[port-firstProxyPort]

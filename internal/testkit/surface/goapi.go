@@ -14,7 +14,7 @@ import (
 	"strings"
 )
 
-// goSurface returns what a program can write with the root package and the package virtual.
+// goSurface returns what a program can write with the root package, kafkatest and virtual.
 //
 // Many public types are aliases of internal ones. apidiff does not look into the types of other packages, and reports a type that
 // moves between internal packages as a change. So a line here names a type by the way to it, as a user does:
@@ -26,13 +26,16 @@ import (
 //	Query{Wait}                          the field is allowed in a literal
 func goSurface(t *tree) ([]string, error) {
 	dirs := []string{"."}
-	if _, err := os.Stat(filepath.Join(t.dir, "virtual")); err == nil { // early releases lack it
-		dirs = append(dirs, "./virtual")
+	for _, dir := range []string{"./kafkatest", "./virtual"} {
+		if _, err := os.Stat(filepath.Join(t.dir, dir)); err == nil { // early releases lack it
+			dirs = append(dirs, dir)
+		}
 	}
 	packages, err := loadPackages(t, dirs)
 	if err != nil {
 		return nil, err
 	}
+	slices.SortFunc(packages, func(a, b *types.Package) int { return strings.Compare(a.Path(), b.Path()) }) // the root first
 	a := goAPI{root: packages[0], brief: t.brief}
 	for _, p := range packages {
 		for _, name := range p.Scope().Names() {
@@ -44,7 +47,7 @@ func goSurface(t *tree) ([]string, error) {
 	return a.lines, nil
 }
 
-// loadPackages compiles packages and reads their types. A package comes after those that it imports.
+// loadPackages compiles packages and reads their types.
 func loadPackages(t *tree, dirs []string) (packages []*types.Package, err error) {
 	out, err := t.goCommand("list", append([]string{"-export", "-deps", "-f", "{{.ImportPath}} {{.DepOnly}} {{.Export}}"}, dirs...)...)
 	if err != nil {

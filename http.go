@@ -1,0 +1,99 @@
+package fencepost
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/fencepostmq/fencepost/internal/broker"
+	"github.com/fencepostmq/fencepost/internal/fault"
+	"github.com/fencepostmq/fencepost/internal/schema"
+	"github.com/fencepostmq/fencepost/internal/server"
+	"github.com/fencepostmq/fencepost/internal/server/listener"
+	"github.com/fencepostmq/fencepost/internal/web"
+)
+
+// HTTP serves the page, the HTTP API and the metrics on an address such as
+// "127.0.0.1:9644". Without it there is no HTTP server.
+func HTTP(address string) Option {
+	return func(c *server.Config) error {
+		if _, _, err := net.SplitHostPort(address); err != nil {
+			return server.InvalidAddress(address)
+		}
+		c.HTTP = httpService{address}
+		return nil
+	}
+}
+
+// An httpService is the server.Service of the option HTTP.
+type httpService struct{ address string }
+
+func (h httpService) Start(started server.Broker) (stop func(context.Context), err error) {
+	l, err := net.Listen("tcp", h.address)
+	if err != nil {
+		return nil, &ListenError{Address: h.address, HTTP: true, Err: err}
+	}
+	b, s := started.(*Broker), server.Of(started)
+	s.HTTPAddr = listener.ReachableAddr(l.Addr())
+	schemas, _ := s.Schemas.(*schema.Registry)
+	tests := &testSeries{server: s}
+	api := web.New(web.Options{
+		Journal: s.Journal, Faults: s.Faults, Seed: b.Seed(), Version: Version(), KafkaAddrs: b.Addrs(), Log: s.Config.Log,
+		OnReset: b.Reset, OnScenario: tests.startScenario, Cluster: b, Finish: b.Finish, Connections: b.Connections, Rebalance: b.Rebalance,
+		HasPassword: passwordCheck(s.Config), SetUser: b.SetUser, RemoveUser: b.RemoveUser,
+		Advertise: b.Advertise, Producers: s.Backend.Producers, Groups: b.Groups, Clients: b, Logs: b, Write: s.Write,
+		Schemas: schemas, RegistryURL: s.RegistryURL,
+		Command: func() []string { return commandLine(s) },
+		Topics:  func() []web.Topic { return listTopics(s) },
+	})
+	s.Wire.Observe = api.Observe
+	return serve(api, l, s.Config.Log), nil
+}
+
+// listTopics returns all topics except internal ones.
+func listTopics(s *server.Server) []web.Topic {
+	all := []web.Topic{}
+	s.Backend.EachTopic(func(name string, partitions int, records int64) {
+		all = append(all, web.Topic{Name: name, Partitions: partitions, Records: records})
+	})
+	return all
+}
+
+// CommandFlags sets the flags of the command fencepost that equal the other options, for "Copy command" on the page. Leave
+// out --seed and --fault, which the broker adds, and passwords. Without this option, the command has only the seed, the
+// brokers, the topics and the fault rules.
+func CommandFlags(flags ...string) Option {
+	return func(c *server.Config) error { c.Flags = append([]string{}, flags...); return nil }
+}
+
+// commandLine returns the words of the command that repeats the run, with the fault rules that are active now.
+func commandLine(s *server.Server) []string {
+	words := append([]string{"fencepost", "--seed", strconv.FormatUint(s.Config.Seed, 10)}, s.Config.Flags...)
+	var topics []broker.Topic // that the flags create
+	var rules []fault.Rule    // that the flags add
+	if s.Config.Flags != nil {
+		topics, rules = s.Config.Topics, slices.Clone(s.Config.ScenarioRules)
+	} else if n := s.Config.Broker.Brokers; n > 1 {
+		words = append(words, "--brokers", strconv.Itoa(n))
+	}
+	if !s.Backend.IsReal() { // a real cluster keeps its topics
+		s.Backend.EachTopic(func(name string, partitions int, _ int64) {
+			isGiven := slices.ContainsFunc(topics, func(t broker.Topic) bool { return t.Name == name })
+			if partitions > 1 && !isGiven && !strings.HasPrefix(name, "__") {
+				words = append(words, "--topic", fmt.Sprintf("%s:%d", name, partitions))
+			}
+		})
+	}
+	for _, f := range s.Faults.Status() {
+		text := f.Rule.String()
+		if i := slices.IndexFunc(rules, func(r fault.Rule) bool { return r.String() == text }); i >= 0 {
+			rules = slices.Delete(rules, i, i+1)
+		} else {
+			words = append(words, "--fault", text)
+		}
+	}
+	return append(words, "--", "YOUR-PROGRAM")
+}

@@ -1,0 +1,158 @@
+package ended
+
+import (
+	"fmt"
+	"slices"
+	"time"
+)
+
+// A FaultKind is a fault of the sweep, with its action for Produce and for requests to a coordinator.
+type FaultKind struct{ Name, Produce, coordinator string }
+
+// The errors are ones that brokers really return in such a situation.
+var (
+	disconnect = FaultKind{Disconnect, "disconnect", "disconnect"}
+	retriable  = FaultKind{Retriable, "error NOT_LEADER_OR_FOLLOWER", "error COORDINATOR_LOAD_IN_PROGRESS"}
+	FatalError = FaultKind{Fatal, "error INVALID_RECORD", "error CLUSTER_AUTHORIZATION_FAILED"}
+)
+
+func delayFault(delay time.Duration) FaultKind {
+	action := fmt.Sprintf("delay %s", delay)
+	return FaultKind{Delay, action, action}
+}
+
+// AcceptsUnknown reports whether the broker of a cell accepts a first batch that does not begin at sequence 0, as Apache Kafka does. After a
+// fatal error or a long outage, a client may skip the sequences of the batch that it has given up.
+func AcceptsUnknown(c Cell) bool { return c.Fault == Fatal || IsCombined(c) }
+
+// An outage leaves the partitions without a leader for longer than the retries of many applications take.
+const (
+	OutageAction = "error NOT_LEADER_OR_FOLLOWER"
+	OutageLength = " for=3s"
+)
+
+const CrashAction = "crash 500ms"
+
+// LoseAction loses a batch that was acknowledged with acks=1.
+const LoseAction = "crash lose 500ms"
+
+// CanLose reports whether LoseAction is possible.
+func CanLose(w Workload) bool { return w.Produces > 0 && w.Brokers > 1 && !w.Upstream }
+
+// ClusterFaults returns the faults that need several brokers. In a real cluster no leader can be moved.
+func ClusterFaults(w Workload) (kinds []FaultKind) {
+	if w.Brokers > 1 {
+		kinds = append(kinds, FaultKind{Crash, CrashAction, CrashAction})
+	}
+	if w.Brokers > 1 && !w.Upstream {
+		kinds = append(kinds, FaultKind{Move, "move", "move"})
+	}
+	return kinds
+}
+
+// StrictCells returns the cells in which a program that ends has to succeed, unless the error is fatal. Each fault fires before
+// or after the broker handles the first, the middle or the last Produce or InitProducerId request, or the first attempt of
+// every batch. With several brokers, the faults crash and move are added. They also fire on OffsetCommit and EndTxn.
+func StrictCells(w Workload, delay time.Duration) (cells []Cell) {
+	kinds := append([]FaultKind{disconnect, {Drop, "drop", "drop"}, retriable, FatalError, delayFault(delay)}, ClusterFaults(w)...)
+	for _, phase := range Phases {
+		produces, _ := w.requests(phase)
+		for _, f := range kinds {
+			rule := fmt.Sprintf("%s %s produce attempt=1", f.Produce, phase)
+			for _, at := range Positions(produces) {
+				cells = append(cells, NewCell("produce", phase, f.Name, at.Name, rule+at.Condition()))
+			}
+			if produces > 1 { // attempt=1 would also match each retry that has a new timestamp
+				cells = append(cells, NewCell("produce", phase, f.Name, Each, fmt.Sprintf("%s %s produce batch=new times=all", f.Produce, phase)))
+			}
+		}
+	}
+	for _, phase := range Phases {
+		_, inits := w.requests(phase)
+		for _, f := range kinds {
+			if f.Name != Move { // a producer id has no leader
+				cells = append(cells, coordinatorCells("init_producer_id", phase, f, inits)...)
+			}
+		}
+	}
+	return append(cells, w.commitCells(ClusterFaults(w))...)
+}
+
+// LenientCells returns the cells that break only for a lost or duplicated record: an outage, a batch that is lost with its leader, and
+// faults on OffsetCommit and EndTxn that need no second broker.
+func LenientCells(w Workload) (cells []Cell) {
+	if w.Produces > 0 {
+		cells = append(cells, NewCell("produce", Before, Outage, First, OutageAction+" before produce"+OutageLength))
+	}
+	if CanLose(w) {
+		cells = append(cells, NewCell("produce", After, Lose, First, LoseAction+" after produce attempt=1"))
+	}
+	return append(cells, w.commitCells([]FaultKind{disconnect, retriable})...)
+}
+
+// LateCommitCells returns the lenient cells in which a transaction is committed, and the response comes late. They find a program that takes
+// a timeout for a failure. fencepost.Sweep lacks them, because its test reports a timeout with t.Fatal, which no cell can allow.
+func LateCommitCells(w Workload, delay time.Duration) []Cell {
+	return coordinatorCells("end_txn", After, delayFault(delay), w.TxnEnds)
+}
+
+// IsLenient reports whether the cell is one of LenientCells, LateCommitCells or OnePartitionCells, or is combined.
+func IsLenient(c Cell) bool {
+	switch c.Fault {
+	case Outage, Lose, OnePartition, LongOutage, OnePartitionFatal:
+		return true
+	case Disconnect, Retriable, Delay:
+		return c.API == "offset_commit" || c.API == "end_txn"
+	}
+	return false
+}
+
+func (w Workload) commitCells(kinds []FaultKind) (cells []Cell) {
+	for _, phase := range Phases {
+		for _, f := range kinds {
+			cells = slices.Concat(cells, coordinatorCells("offset_commit", phase, f, w.Commits), coordinatorCells("end_txn", phase, f, w.TxnEnds))
+		}
+	}
+	return cells
+}
+
+func coordinatorCells(api, phase string, f FaultKind, requests int) (cells []Cell) {
+	for _, at := range Positions(requests) {
+		cells = append(cells, NewCell(api, phase, f.Name, at.Name, fmt.Sprintf("%s %s %s%s", f.coordinator, phase, api, at.Condition())))
+	}
+	return cells
+}
+
+// PossibleCells returns the cells of a program that ends and sends everything several times.
+func PossibleCells(brokers int, upstream bool) []Cell {
+	w := Workload{Produces: 3, Inits: 3, HandledProduces: 3, HandledInits: 3, Commits: 3, TxnEnds: 3, Brokers: brokers, Upstream: upstream}
+	return slices.Concat(singleFaultCells(w, time.Second), possibleCombinedCells())
+}
+
+func singleFaultCells(w Workload, delay time.Duration) []Cell {
+	return slices.Concat(StrictCells(w, delay), LenientCells(w), LateCommitCells(w, delay))
+}
+
+// AllCells returns all cells of a program that ends. delay and outage are the lengths of the faults delay and long-outage.
+func AllCells(w Workload, shared SharedPartition, delay, outage time.Duration) []Cell {
+	return slices.Concat(singleFaultCells(w, delay), OnePartitionCells(shared), longOutageCells(w, outage), shared.cells(OnePartitionFatal, FatalError))
+}
+
+// A SharedPartition is a partition whose batch has shared a Produce with other batches. The zero value is none.
+type SharedPartition struct {
+	Topic  string
+	Number int32
+}
+
+// OnePartitionCells returns the cell in which one partition of a Produce fails, if the program writes to several in one request.
+func OnePartitionCells(shared SharedPartition) []Cell { return shared.cells(OnePartition, retriable) }
+
+func (p SharedPartition) cells(fault string, kind FaultKind) []Cell {
+	if p.Topic == "" {
+		return nil
+	}
+	return []Cell{NewCell("produce", Before, fault, First, fmt.Sprintf("%s before produce topic=%s partition=%d attempt=1", kind.Produce, p.Topic, p.Number))}
+}
+
+// NeedsSeveralBatches reports whether the rule of a cell may fire only on a Produce to several partitions.
+func NeedsSeveralBatches(c Cell) bool { return c.Fault == OnePartition || c.Fault == OnePartitionFatal }

@@ -1,0 +1,95 @@
+package ended
+
+import (
+	"slices"
+
+	"github.com/fencepostmq/fencepost/internal/verdict"
+)
+
+// An End is how a program that ends has ended.
+type End struct {
+	Code    int
+	Hung    bool // it was killed after the timeout
+	Reached bool // the fault has fired
+}
+
+// Failed reports whether the program has not ended with a success.
+func (e End) Failed() bool { return e.Hung || e.Code != 0 }
+
+// unnoticedKinds are the findings that a program cannot know of. They count even if the program fails.
+var unnoticedKinds = []verdict.Kind{verdict.FalselyAcknowledged, verdict.Duplicated, verdict.ProbablyDuplicated, verdict.CommittedTwice}
+
+// harmlessOutcomes leave every record stored once, or the program has reported the failure. They do not break a lenient cell.
+var harmlessOutcomes = []Outcome{
+	ProgramFailed, Hung, InDoubt, CouldNotRun, Unconfirmed, OutcomeOfKind(verdict.CommitUnconfirmed),
+}
+
+// Judge returns the outcome of a cell of a program that ends, and reports whether it breaks the cell.
+func Judge(c Cell, end End, v *verdict.Report, promise verdict.Promise) (o Outcome, breaks bool) {
+	if !end.Failed() && v.State != verdict.Pending {
+		if !end.Reached && v.State == verdict.ExactlyOnce {
+			return NotReached, false
+		}
+		if v.State.Passed() {
+			return worstOf(verdict.Kinds, v), false
+		}
+	}
+	o = outcomeOfFailure(c, end, v, promise)
+	if IsCombined(c) && !end.Failed() {
+		return judgeSuccess(o, v, promise)
+	}
+	if IsCombined(c) && mayOnlyLookRepeated(o, v) {
+		return ProgramFailed, false
+	}
+	if IsLenient(c) && slices.Contains(harmlessOutcomes, o) {
+		if !end.Failed() && HasKind(v, verdict.Reordered) { // an unconfirmed send must not hide a wrong order
+			return Reordered, true
+		}
+		return o, false
+	}
+	if o == ProgramFailed && c.Fault == Fatal {
+		return o, false // a program may exit after an error that no retry cures
+	}
+	return o, true
+}
+
+// outcomeOfFailure returns the outcome if the program has failed, or if its verdict has not passed.
+func outcomeOfFailure(c Cell, end End, v *verdict.Report, promise verdict.Promise) Outcome {
+	unnoticed := worstOf(forbidden(unnoticedKinds, promise), v)
+	switch {
+	case end.Hung && !IsLenient(c):
+		return Hung
+	case end.Failed() && unnoticed != ExactlyOnce:
+		return unnoticed
+	case end.Hung:
+		return Hung
+	case end.Code != 0:
+		return ProgramFailed
+	case v.State == verdict.Pending:
+		return CouldNotRun // there were too many records to decide; the report says so
+	}
+	if worst := worstOf(forbidden(verdict.Kinds, promise), v); worst != ExactlyOnce {
+		return worst
+	}
+	return InDoubt
+}
+
+// worstOf returns the outcome for the first of kinds that the verdict has found, or ExactlyOnce.
+func worstOf(kinds []verdict.Kind, v *verdict.Report) Outcome {
+	for _, k := range kinds {
+		if HasKind(v, k) {
+			return OutcomeOfKind(k)
+		}
+	}
+	return ExactlyOnce
+}
+
+// HasKind reports whether a verdict has a finding of a kind.
+func HasKind(v *verdict.Report, k verdict.Kind) bool {
+	return slices.ContainsFunc(v.Topics, func(t verdict.Topic) bool { return t.Totals[k] > 0 })
+}
+
+// forbidden returns the kinds that break a promise.
+func forbidden(kinds []verdict.Kind, promise verdict.Promise) []verdict.Kind {
+	return slices.DeleteFunc(slices.Clone(kinds), promise.Allows)
+}

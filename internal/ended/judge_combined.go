@@ -1,0 +1,67 @@
+package ended
+
+import (
+	"slices"
+
+	"github.com/fencepostmq/fencepost/internal/verdict"
+)
+
+// This file has what differs in the combined cells, in which a send fails for good.
+
+// judgeSuccess judges a program that has reported a success, although its verdict has not passed. o is the worst outcome of that verdict.
+func judgeSuccess(o Outcome, v *verdict.Report, promise verdict.Promise) (_ Outcome, breaks bool) {
+	switch damage := damageDespiteSuccess(v, promise); {
+	case damage == ExactlyOnce:
+		return o, false
+	case damage != Missing || !mayHaveReplaced(v):
+		return damage, true
+	case slices.ContainsFunc(v.Topics, verdict.HasSurplus):
+		return WrongCount, true
+	}
+	return Undecided, false
+}
+
+// mayHaveReplaced reports whether the program may have stored another record for each that is missing.
+func mayHaveReplaced(v *verdict.Report) bool {
+	if slices.ContainsFunc(v.Topics, isUncounted) {
+		return len(v.Topics) > 1 // no topic is counted if one is new, such as a topic of dead letters
+	}
+	// For example, a second attempt has a header with its number.
+	return !slices.ContainsFunc(v.Topics, verdict.LacksRecords)
+}
+
+// mayOnlyLookRepeated reports whether the only damage is equal records that need not be copies.
+// For example, the send of a heartbeat fails although it is stored, and the next heartbeat looks like its repeat.
+func mayOnlyLookRepeated(o Outcome, v *verdict.Report) bool {
+	if o != ProbablyDuplicated || HasKind(v, verdict.CommittedTwice) {
+		return false
+	}
+	if slices.ContainsFunc(v.Topics, isUncounted) {
+		return false // only the number of records can rule a copy out
+	}
+	return !slices.ContainsFunc(v.Topics, verdict.HasSurplus)
+}
+
+func isUncounted(t verdict.Topic) bool { return t.Expected == nil }
+
+// damageDespiteSuccess returns what is wrong with the records of a program that has reported a success, or ExactlyOnce. A duplicate comes before
+// a loss, because users allow the loss if their program keeps the record.
+func damageDespiteSuccess(v *verdict.Report, promise verdict.Promise) Outcome {
+	kinds := append(forbidden(unnoticedKinds, promise), verdict.Missing, verdict.Skipped, verdict.NeverCommitted)
+	if worst := worstOf(kinds, v); worst != ExactlyOnce {
+		return worst
+	}
+	// For example, the program stops at an unconfirmed record, or sends it again with a new time in its value.
+	if slices.ContainsFunc(v.Topics, verdict.LacksRecords) || slices.ContainsFunc(v.Topics, verdict.HasSurplus) {
+		return WrongCount
+	}
+	return worstOf([]verdict.Kind{verdict.Reordered}, v)
+}
+
+// IsLoss reports whether an outcome means only that the program has not written some records.
+func IsLoss(o Outcome, v *verdict.Report) bool {
+	if o == WrongCount {
+		return !slices.ContainsFunc(v.Topics, verdict.HasSurplus)
+	}
+	return o == Missing
+}

@@ -1,0 +1,34 @@
+package ended
+
+import (
+	"strings"
+
+	"github.com/fencepostmq/fencepost/internal/verdict"
+)
+
+// An Outcome is the result of a cell.
+type Outcome string
+
+// The outcomes that are not kinds of the verdict.
+const (
+	ExactlyOnce   Outcome = "exactly once"
+	Undecided     Outcome = "undecided" // the run cannot be judged
+	InDoubt       Outcome = "in doubt"  // with --strict
+	ProgramFailed Outcome = "program failed"
+	Hung          Outcome = "hung"
+	NotReached    Outcome = "not reached"
+	CouldNotRun   Outcome = "could not run"
+)
+
+// The outcomes of OutcomeOfKind that a judge needs by name.
+const (
+	Duplicated                 = Outcome(verdict.Duplicated)
+	Reordered                  = Outcome(verdict.Reordered)
+	Missing                    = Outcome(verdict.Missing)
+	Unconfirmed                = Outcome(verdict.Unconfirmed)
+	WrongCount         Outcome = "wrong count"
+	ProbablyDuplicated Outcome = "probably duplicated"
+)
+
+// OutcomeOfKind returns the outcome of a cell whose worst finding has this kind.
+func OutcomeOfKind(k verdict.Kind) Outcome { return Outcome(strings.ReplaceAll(string(k), "_", " ")) }

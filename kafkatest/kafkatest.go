@@ -1,0 +1,67 @@
+// Package kafkatest runs a Kafka broker in the process of a test. The broker fails on purpose, and reports whether every record
+// was still written exactly once.
+//
+// [RunT] starts the broker for a test, and [Run] does so anywhere else. A [Fault] rule makes it drop responses, close
+// connections or return errors:
+//
+//	b := kafkatest.RunT(t, kafkatest.Topic("orders", 3),
+//		kafkatest.Fault("disconnect after produce attempt=1 times=all"))
+//	... produce to b.Addr() with any client ...
+//	b.CheckExactlyOnce(t, "orders")
+//
+// [github.com/fencepostmq/fencepost/virtual.Sweep] tries every fault on a producer.
+//
+// The options that need large libraries are in the package [github.com/fencepostmq/fencepost]: HTTP, Registry, Schema, Scenario and Upstream.
+// Run takes those, too. The command "fencepost docs go-test" prints the manual.
+package kafkatest
+
+import (
+	"github.com/fencepostmq/fencepost/internal/server"
+	"github.com/fencepostmq/fencepost/internal/server/listener"
+)
+
+// A Broker is a running broker, or a cluster of them with the option Brokers. Its methods are safe for
+// concurrent use.
+type Broker struct {
+	access
+	server *server.Server
+}
+
+// access lets server.Of return the parts of a Broker. The alias keeps the embedded field private.
+type access = server.Access
+
+// Run starts a broker. Unless there is a Listen option, it listens on a free port of
+// 127.0.0.1; see Broker.Addr. Close stops it.
+func Run(options ...Option) (*Broker, error) {
+	c, err := server.NewConfig(options)
+	if err != nil {
+		return nil, err
+	}
+	s, err := server.New(c)
+	if err != nil {
+		return nil, err
+	}
+	b := &Broker{access: server.NewAccess(s), server: s}
+	if err := s.Start(b); err != nil {
+		s.Close()
+		return nil, err
+	}
+	return b, nil
+}
+
+// A ListenError is returned by Run if it cannot listen on an Address. HTTP or Registry is set if that is the one of this option.
+//
+//	Address string
+//	HTTP, Registry bool
+//	Err error
+type ListenError = listener.ListenError
+
+// Seed returns the seed of all random choices. Use it to repeat a run.
+func (b *Broker) Seed() uint64 { return b.server.Config.Seed }
+
+// Close stops the broker within a second. Requests that are running get a response. Close may
+// be called more than once.
+func (b *Broker) Close() error {
+	b.server.Close()
+	return nil
+}

@@ -1,0 +1,70 @@
+package kafkatest
+
+import (
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/fencepostmq/fencepost/internal/server"
+)
+
+// TLS encrypts the connections of Kafka clients. Without files, Run makes a CA and a certificate for the
+// addresses of the brokers; see Broker.TLSConfig and Broker.CAFile for clients. Otherwise the files are a
+// certificate and its key in PEM.
+func TLS(files ...string) Option {
+	return func(c *server.Config) error {
+		if len(files) != 0 && len(files) != 2 {
+			return fmt.Errorf("invalid number of TLS files %d: want a certificate and its key, or none", len(files))
+		}
+		c.TLS, c.TLSFiles = true, files
+		return nil
+	}
+}
+
+// TLSConfig returns the configuration for clients in Go that trusts the certificate of the option TLS.
+// Without that option it returns nil.
+func (b *Broker) TLSConfig() *tls.Config { return b.server.Host.TLSConfig() }
+
+// CAFile returns the file with the CA certificate that the option TLS made, in PEM. Close removes it. CAFile
+// returns "" if the certificate is your own, and without TLS.
+func (b *Broker) CAFile() string { return b.server.Host.CAFile() }
+
+// SASL makes clients authenticate as this user, or as any of several users if SASL is given more than once.
+// The mechanisms are PLAIN, SCRAM-SHA-256 and SCRAM-SHA-512. A user without a password authenticates with
+// OAUTHBEARER and an unsecured token that has the user as its subject.
+func SASL(user, password string) Option {
+	return func(c *server.Config) error {
+		if user == "" {
+			return errors.New("invalid SASL user: the name is empty")
+		}
+		c.SASL = true
+		c.Users.Set(user, password)
+		return nil
+	}
+}
+
+// SASLLifetime sets how long a client stays authenticated. Then the next request closes the connection,
+// unless the client has authenticated again. By default there is no limit.
+func SASLLifetime(d time.Duration) Option {
+	return func(c *server.Config) error {
+		if d <= 0 {
+			return fmt.Errorf("invalid SASL lifetime %s: want more than 0", d)
+		}
+		c.Users.Lifetime = d
+		return nil
+	}
+}
+
+// SetUser changes the password of a user, or adds a user; see the option SASL. Clients that are connected
+// stay authenticated, see SASLLifetime.
+func (b *Broker) SetUser(name, password string) { b.server.Config.Users.Set(name, password) }
+
+// RemoveUser makes the credentials of a user invalid. Clients that are connected stay authenticated, see
+// SASLLifetime.
+func (b *Broker) RemoveUser(name string) error {
+	if !b.server.Config.Users.Remove(name) {
+		return fmt.Errorf("there is no user %q", name)
+	}
+	return nil
+}
