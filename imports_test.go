@@ -69,7 +69,7 @@ var allowedImports = map[string][]string{
 
 	"internal/schema":     {"internal/readback"},
 	"internal/dotenv":     {},
-	"internal/project":    inSweep("confine dependency/address lists naming phrase realdata spec", "internal/dotenv", "internal/project/compose", "internal/sweep"),
+	"internal/project":    inSweep("confine dependency/address lists naming originals phrase realdata spec", "internal/dotenv", "internal/project/compose", "internal/sweep"),
 	"internal/recordfile": {"internal/readback", "internal/schema"},
 
 	// It has a Kafka client, and sees requests.
@@ -94,8 +94,9 @@ var allowedImports = map[string][]string{
 	"internal/sweep/realdata":    inSweep("lists dependency dependency/address", "internal/dotenv"),
 	"internal/sweep/phrase":      inSweep("compare"),
 	"internal/sweep/otherserver": inSweep("phrase"),
+	"internal/sweep/originals":   nil,
 	"internal/sweep/confine":     inSweep("lists otherserver process realdata"),
-	"internal/sweep/spec":        inSweep("confine compare dependency httpfile otherserver pace phrase process realdata dependency/address", "internal/dotenv", "internal/recordfile", "internal/schema", "internal/verdict", "internal/verdict/identity"),
+	"internal/sweep/spec":        inSweep("confine compare dependency httpfile originals otherserver pace phrase process realdata dependency/address", "internal/dotenv", "internal/recordfile", "internal/schema", "internal/verdict", "internal/verdict/identity"),
 	"internal/sweep/kinds":       inSweep("lists compare naming phrase"),
 	"internal/sweep/cell":        inSweep("lists compare dependency naming spec trace", "internal/fault", "internal/verdict"),
 	"internal/sweep/recording":   inSweep("lists cell compare dependency httpfile lifecycle logs naming pace process state trace", "internal/fault", "internal/verdict"),
@@ -118,7 +119,7 @@ var allowedImports = map[string][]string{
 	"internal/sweep/flagtable": inSweep("spec", "internal/recordfile", "internal/sweep"),
 
 	// The proxies in front of a service's databases and APIs know nothing of Kafka.
-	"internal/sweep/dependency":           inSweep("lists dependency/access dependency/address dependency/database dependency/mysql dependency/postgres dependency/rediscopy"),
+	"internal/sweep/dependency":           inSweep("lists originals dependency/access dependency/address dependency/database dependency/mysql dependency/postgres dependency/rediscopy"),
 	"internal/sweep/dependency/rediscopy": inSweep("dependency/address dependency/database process", "internal/ports"),
 	"internal/sweep/dependency/mysql":     inSweep("dependency/address dependency/database dependency/sqltext", "internal/server/listener/certificate"),
 	"internal/sweep/dependency/address":   nil,

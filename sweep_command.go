@@ -95,8 +95,9 @@ type Program struct {
 
 	RequiredCopies []string // the names of those without whose copies the sweep stops; unlike Copies, they do not turn on the comparison of keys
 
-	Confine    bool     // refuse the program's connections to all servers but those of its run; needs Linux
-	MayConnect []string // with Confine, also allow these: HOST:PORT, or the path of a unix socket
+	Confine        bool     // refuse the program's connections to all servers but those of its run; needs Linux
+	MayConnect     []string // with Confine, also allow these: HOST:PORT, or the path of a unix socket
+	ConfineSockets bool     // with Confine, also refuse unknown unix sockets
 
 	GivenUp []string // the statuses, topics and tables by which the program records that it has given up a record or a request
 
@@ -208,7 +209,7 @@ func (p *Program) values(c *sweepConfig) *flagtable.Values {
 		RequestsKeys: p.RequestsKeys, RequestsEnv: p.RequestsEnv, RequestsVars: pairs(p.RequestsVars),
 		Setup: p.Setup, Teardown: p.Teardown, Effects: p.Effects, Disturb: p.Disturb, Signal: p.Signal,
 		Dependencies: pairs(p.Dependencies), Calls: p.Calls, CallsKey: p.CallsKey, Responses: pairs(p.Responses), AllowForeignWrites: p.AllowForeignWrites, Copies: p.Copies, RequiredCopies: p.RequiredCopies,
-		Confine: p.Confine, MayConnect: p.MayConnect,
+		Confine: p.Confine, MayConnect: p.MayConnect, ConfineSockets: p.ConfineSockets,
 		Last: p.Last, GivenUp: p.GivenUp, Promises: pairs(p.Expect), Wait: p.Wait, AbortTransactions: p.AbortTransactions,
 	}
 	for i, name := range slices.Sorted(maps.Keys(p.Dependencies)) {

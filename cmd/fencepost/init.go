@@ -63,7 +63,7 @@ Exit codes:
 					o.Flags = append(o.Flags, "--"+flag.Name+"="+value)
 				}
 			})
-			return writeScenario(ctx, initOutput{cmd.OutOrStdout()}, o)
+			return writeScenario(ctx, &initOutput{Writer: cmd.OutOrStdout()}, o)
 		},
 	}
 	cmd.Flags().StringVar(&o.EnvFile, "env-file", "", "give the program the variables of `FILE`, which win over those of .env")
@@ -76,13 +76,24 @@ Exit codes:
 
 var errScenarioExists = errors.New(project.FileName + " exists already: edit it, or remove it to begin again")
 
-type initOutput struct{ io.Writer }
+type initOutput struct {
+	io.Writer
+	warnings []string // about the originals that have changed
+}
 
-func (out initOutput) say(format string, args ...any) {
+// warn prints a warning at once, and keeps it for the end.
+func (out *initOutput) warn(warning string) {
+	if !slices.Contains(out.warnings, warning) {
+		out.warnings = append(out.warnings, warning)
+		out.say("WARNING: %s", warning)
+	}
+}
+
+func (out *initOutput) say(format string, args ...any) {
 	fmt.Fprintln(out, text.PrintableLines(fmt.Sprintf(format, args...)))
 }
 
-func (out initOutput) list(heading string, sentences []string) {
+func (out *initOutput) list(heading string, sentences []string) {
 	if sentences != nil {
 		out.say("\n%s", heading)
 	}
@@ -91,7 +102,7 @@ func (out initOutput) list(heading string, sentences []string) {
 	}
 }
 
-func writeScenario(ctx context.Context, out initOutput, o project.Options) error {
+func writeScenario(ctx context.Context, out *initOutput, o project.Options) error {
 	_, err := os.Lstat(project.FileName)
 	exists := err == nil
 	if exists && !lacksVariables() {
@@ -130,51 +141,58 @@ func lacksVariables() bool {
 	return err != nil
 }
 
-func describeProject(ctx context.Context, out initOutput, o project.Options) (*project.Project, error) {
+func describeProject(ctx context.Context, out *initOutput, o project.Options) (*project.Project, error) {
 	if err := confine.CheckAddresses(o.MayConnect); err != nil {
 		return nil, err
 	}
+	var whyNot error
 	if o.Confines {
-		if err := confine.Check(o.Command); err != nil {
-			out.say("Confinement is not possible, because %v. So the program can reach any server whose address is in its code.", err)
-			o.Confines, o.UsualBroker = false, usualBroker.String()
-		}
+		whyNot = confine.Check(o.Command)
+	}
+	needsConsent := errors.Is(whyNot, confine.ErrSetuid)
+	if whyNot != nil && !needsConsent {
+		out.say("Confinement is not possible, because %v. So the program can reach any server whose address is in its code.", whyNot)
+		o.Confines, o.UsualBroker = false, usualBroker.String()
 	}
 	p, err := project.Read(ctx, o)
 	if err != nil {
 		return nil, err
+	}
+	if needsConsent {
+		p.Obstacles = append(p.Obstacles, fmt.Sprintf("%v. To let the program reach any server, remove %s and run init with --confine=false", whyNot, project.FileName))
 	}
 	out.say("Read %s.", text.JoinAnd(append([]string{"the environment"}, p.Files...)))
 	step := "Trying the program without input."
 	return project.Describe(ctx, p, func(program spec.Program, topics []string) (*sweep.Start, error) {
 		out.say("%s", step)
 		step = "Trying it again, with what that has shown."
-		return startOnce(ctx, topics, func(f *sweepFlags) { f.program.Program = program })
+		return startOnce(ctx, out, topics, func(f *sweepFlags) { f.program.Program = program })
 	})
 }
 
 // checkScenario starts the program as a sweep would, unless it has failed with the same choices. It prints what is left to do.
-func checkScenario(ctx context.Context, out initOutput, p *project.Project) error {
+func checkScenario(ctx context.Context, out *initOutput, p *project.Project) error {
 	heading, failures, result := "The program has not come to its input", p.Obstacles, "NOT READY: the program has not reached its topics."
 	if !p.WasStarted {
 		heading, result = "The program was not started", "NOT READY: the program was not started."
 	}
 	if failures == nil {
-		failures, result = p.Check(startOnce(ctx, p.Inputs, func(f *sweepFlags) { f.scenario = project.FileName }))
+		failures, result = p.Check(startOnce(ctx, out, p.Inputs, func(f *sweepFlags) { f.scenario = project.FileName }))
 	}
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
-	out.list("The program is confined, and cannot reach these servers (each flag is also a key of the file):", p.Refused)
+	out.list("The program is confined, and cannot reach these servers unless --may-connect allows them (each flag is also a key of the file):", p.Refused)
 	out.list(heading+", so the file may lack something:", failures)
 	out.list("Not read:", p.Unread)
 	out.list("Before you run fencepost sweep:", slices.Concat(p.Missing, p.InputAdvice()))
+	out.list("WARNING: a start may have changed your real data:", out.warnings)
 	out.say("\n%s", result)
 	return nil
 }
 
 // startOnce starts the program that describe sets, with some empty topics in place of its input.
-func startOnce(ctx context.Context, topics []string, describe func(*sweepFlags)) (*sweep.Start, error) {
+func startOnce(ctx context.Context, out *initOutput, topics []string, describe func(*sweepFlags)) (*sweep.Start, error) {
 	f, cmd := &sweepFlags{}, &cobra.Command{}
 	f.register(cmd)
 	describe(f)
@@ -190,5 +208,5 @@ func startOnce(ctx context.Context, topics []string, describe func(*sweepFlags))
 	if err != nil {
 		return nil, err
 	}
-	return sweep.StartOnce(ctx, o)
+	return sweep.StartOnce(ctx, o, out.warn)
 }

@@ -2,12 +2,14 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/netip"
 	"time"
 
 	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/sweep/confine"
+	"github.com/fencepostmq/fencepost/internal/sweep/originals"
 	"github.com/fencepostmq/fencepost/internal/sweep/otherserver"
 	"github.com/fencepostmq/fencepost/internal/sweep/process"
 	"github.com/fencepostmq/fencepost/internal/sweep/spec"
@@ -21,7 +23,7 @@ import (
 // usualBroker is the address of Kafka that most programs have in their code.
 var usualBroker = netip.MustParseAddrPort("127.0.0.1:9092")
 
-// chooseConfinement turns confinement off where it is not possible. It returns an error if the producer could then reach a broker at the usual address.
+// chooseConfinement turns confinement off where it is not possible. It returns an error for sudo, and if the producer could then reach a broker at the usual address.
 func (f *saveFlags) chooseConfinement(cmd *cobra.Command, producer []string, usual netip.AddrPort) error {
 	if !f.confines {
 		return nil
@@ -29,6 +31,9 @@ func (f *saveFlags) chooseConfinement(cmd *cobra.Command, producer []string, usu
 	reason := confine.Check(producer)
 	if reason == nil {
 		return nil
+	}
+	if errors.Is(reason, confine.ErrSetuid) {
+		return fmt.Errorf("%w. To let the producer reach any server, add --confine=false", reason)
 	}
 	if _, isFree := otherserver.Probe(cmd.Context(), usual); !isFree {
 		return fmt.Errorf("the producer may write to your own Kafka at %s, and cannot be confined, because %w. Stop that broker, or add --confine=false", usual, reason)
@@ -57,6 +62,8 @@ func (f *saveFlags) runProducer(cmd *cobra.Command, b *fencepost.Broker, topic s
 		}
 		defer command.Gate.Close()
 	}
+	files := originals.Begin(ctx, func(warning string) { tell(cmd, "WARNING: %s", warning) }, originals.SQLiteFiles("."))
+	defer files.End()
 	group, err := command.Start()
 	if err != nil {
 		return err
@@ -117,12 +124,13 @@ func explainRefusal(to process.Destination, isBroker bool) string {
 	if to.Unreadable != "" {
 		return refusal + ", because " + to.Unreadable + "; to run such a program, add --confine=false"
 	}
+	allow := "; to let the producer read and write there, add --may-connect " + text.ShellWord(to.String())
 	if !isBroker {
-		return refusal + "; to let the producer read and write there, add --may-connect " + text.ShellWord(to.String())
+		return refusal + allow
 	}
 	refusal += ", probably for Kafka; give the producer the right address with --env 'NAME={brokers}'"
 	if to.Address.Addr().IsLoopback() {
 		refusal += ", or stop any broker there and add --listen " + to.String()
 	}
-	return refusal
+	return refusal + allow
 }

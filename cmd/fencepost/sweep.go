@@ -219,6 +219,7 @@ func (f *sweepFlags) sweep(cmd *cobra.Command, args []string) error {
 	if err := f.check(cmd.Flags().Changed); err != nil {
 		return err
 	}
+	f.warnOfIgnoredConfinement(cmd)
 	o, err := f.sweepOptions(cmd.Flags().Changed)
 	if err != nil {
 		return err

@@ -27,7 +27,7 @@ func (f *sweepFlags) repeatCommand(flags *pflag.FlagSet, args []string, r *resul
 		}
 		return words
 	}
-	words := append([]string{"fencepost", "--seed", fmt.Sprint(r.Seed)}, givenFlags(flags, slices.Concat(notRepeated, []string{"seed", "records", "parallel", "delay", "instances", "repeat", "plain-starts", "max-kinds", "confine", "may-connect"})...)...)
+	words := append([]string{"fencepost", "--seed", fmt.Sprint(r.Seed)}, givenFlags(flags, slices.Concat(notRepeated, []string{"seed", "records", "parallel", "delay", "instances", "repeat", "plain-starts", "max-kinds", "confine", "confine-sockets", "may-connect"})...)...)
 	for _, topic := range slices.Sorted(maps.Keys(r.Workload.Records)) {
 		if !strings.Contains(topic, r.RunName) { // else the topic has another name in each run
 			words = append(words, "--records", fmt.Sprintf("%s=%d", topic, r.Workload.Records[topic]))

@@ -12,8 +12,8 @@ sweep_ends() {
     printf 'FAILED: fencepost sweep %s\n  got exit code %d, want %d and a line with %s\n' "${*:3}" "$code" "$1" "$2" >&2
     exit 1
   fi
-  if grep -q -e '--forbid real-data' <<<"$report"; then
-    printf 'FAILED: fencepost sweep %s\n  may write to a database without a copy\n' "${*:3}" >&2
+  if grep -Eq -e '--forbid (real-data|original-changed|unix-socket|setup-server)' <<<"$report"; then
+    printf 'FAILED: fencepost sweep %s\n  may write to real data\n' "${*:3}" >&2
     exit 1
   fi
   printf 'as expected, after %d s\n\n' $((SECONDS - began))

@@ -186,11 +186,37 @@ func TestConfineOtherServers(t *testing.T) {
 			"redis-cli -p " + own + " ping; redis-server --bind 127.0.0.1 --save '' --port " + own + " & " + await(own) + "redis-cli -p {port:web} ping": nil,
 		} {
 			r, code := sweepScript(t, script+thenServe, append(flags, "--parallel", "1", "--list")...)
-			if code != 0 || strings.Contains(fmt.Sprint(r.Notes), refused) {
+			if code != 0 || strings.Contains(fmt.Sprint(r.Notes), refused) || strings.Contains(fmt.Sprint(r.Notes), "outlives") {
 				t.Errorf("exit code %d, the error %q, and the notes %v", code, r.Error, r.Notes)
 			}
 		}
 	})
+}
+
+// One sweep reaches real data in three ways that --confine allows.
+func TestConfineWarnings(t *testing.T) {
+	t.Parallel()
+	dir, port := confinedFolder(t), servertest.FreePort(t)
+	original := newBilling(t, postgres.Get(t))
+	// The server stands for a service manager: it opens a port when --setup asks for that.
+	manager := filepath.Join(dir, "manager.sock")
+	servertest.Redis(t, "--unixsocket", manager)
+	l, err := net.Listen("unix", filepath.Join(dir, "relay"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer l.Close()
+	go http.Serve(l, http.NotFoundHandler()) //nolint:errcheck // it ends with the test
+	setup := text.ShellLine("redis-cli", "-s", manager, "-a", servertest.Password, "config", "set", "port", port) +
+		" && " + text.ShellLine("psql", original, "-c", "alter table inbox add column if not exists extra int")
+	output, code := inProject(t, dir, "sweep", "--confine", "--input", "orders=orders.jsonl", "--only", "offset_commit/before/kill/first",
+		"--dependency", "DATABASE_URL="+original, "--setup", setup, "--forbid", "real-data", "--forbid", "original-changed",
+		"--", "sh", "-c", "redis-cli -s relay ping; redis-cli -s missing ping; redis-cli -p "+port+" ping; exec ./service sql-inbox {dir}")
+	wantMatches(t, output, `forbidden +the original of DATABASE_URL has changed: table "inbox"`,
+		`unix socket \S+/relay, .*to fail for this: --forbid unix-socket`, port+`, which --setup .*to fail for this: --forbid setup-server`)
+	if code != 1 || strings.Contains(output, "/missing") || strings.Contains(output, "because of --forbid real-data") {
+		t.Errorf("exit code %d:\n%s", code, output)
+	}
 }
 
 func TestConfineInit(t *testing.T) {
@@ -237,8 +263,37 @@ func TestConfineInit(t *testing.T) {
 		defer l.Close()
 		go http.Serve(l, http.NotFoundHandler()) //nolint:errcheck // it ends with the test
 		output, _ := inProject(t, dir, "init", "--", "sh", "-c", "redis-cli -s log.sock ping; redis-cli -s cache.sock -a '"+servertest.Password+"' incr starts")
-		wantMatches(t, output, refused+`/\S+/cache.sock, probably Redis`, "Protocol error")
+		wantMatches(t, output, refused+`/\S+/cache.sock, probably Redis`, refused+`/\S+/log.sock, .*--may-connect /`, `\n +confine-sockets: true `)
+		if strings.Contains(output, "Protocol error") {
+			t.Errorf("the program has reached the HTTP server:\n%s", output)
+		}
 		wantChanged(t, original, false)
+	})
+	t.Run("a local server in a setting", func(t *testing.T) {
+		t.Parallel()
+		address, call, calls := startStub(t)
+		dir := projectWith(t, "QDRANT_URL=http://"+address)
+		output, _ := inProject(t, dir, "init", "--", "bash", "-c", call)
+		wantMatches(t, output, `# +- `+address, "remove the # before may-connect")
+		if calls.Load() != 0 {
+			t.Errorf("the server got %d calls", calls.Load())
+		}
+		output, _ = inProject(t, dir, "sweep", "--", "false")
+		wantMatches(t, output, "ignores fencepost.yaml, which has confine: true")
+	})
+	t.Run("setuid", func(t *testing.T) {
+		t.Parallel()
+		sudo := commandtest.WriteFile(t, "sudo", "#!/bin/sh\ntouch started")
+		if err := os.Chmod(sudo, os.ModeSetuid|0o700); err != nil {
+			t.Fatal(err)
+		}
+		for command, starts := range map[string]bool{"init": false, "records out --save out": false, "init --confine=false": true} {
+			dir := projectWith(t, "")
+			output, _ := inProject(t, dir, append(strings.Fields(command), "--", "sh", "-c", "true && "+sudo)...)
+			if _, err := os.Stat(filepath.Join(dir, "started")); (err == nil) != starts || !starts && !strings.Contains(output, "--confine=false") {
+				t.Errorf("%s: got %v:\n%s", command, err, output)
+			}
+		}
 	})
 	t.Run("a free address of Kafka", func(t *testing.T) {
 		t.Parallel()

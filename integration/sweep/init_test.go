@@ -106,6 +106,18 @@ func TestDependencyInitCompose(t *testing.T) {
 	wantRows(t, database, "0")
 }
 
+func TestChangedSQLite(t *testing.T) {
+	sqlite := servertest.Find(t, "sqlite3", "sqlite3")
+	t.Parallel()
+	script := commandtest.WriteFile(t, "start", sqlite+" ledger 'insert into paid values (1)'") // no setting names the file
+	for _, command := range []string{"init", "records out --save out", "sweep --list"} {
+		dir := projectWith(t, "")
+		runToEnd(t, sqlite, filepath.Join(dir, "ledger"), "create table paid (cents)")
+		output, _ := inProject(t, dir, append(strings.Fields(command), "--confine=false", "--", "sh", script)...)
+		wantMatches(t, output, `SQLite has changed: file "ledger"`)
+	}
+}
+
 // TestInitContainer has a script in place of the engine. It logs the label that it is asked for, and the signals.
 func TestInitContainer(t *testing.T) {
 	program := service(t, "relay", "")[1]

@@ -48,8 +48,8 @@ var moved = map[string]string{
 	"dependencies#the-url":                         "databases#postgresql",
 	"dependencies#what-counts-as-a-write":          "databases#postgresql",
 	"dependencies#what-is-compared":                "outcomes#tables",
-	"dependencies#outside-the-clone":               "databases#outside-the-copy",
-	"dependencies#past-the-proxy":                  "databases#past-the-proxy",
+	"dependencies#outside-the-clone":               "real-data#outside-the-copy",
+	"dependencies#past-the-proxy":                  "real-data#past-the-proxy",
 	"dependencies#http":                            "program#http",
 	"dependencies#an-error-of-your-own":            "cells#an-error-of-your-own",
 	"running":                                      "reports",
@@ -74,7 +74,7 @@ var moved = map[string]string{
 	"databases#a-shared-redis":                     "database-copies#a-shared-redis",
 	"databases#clickhouse":                         "database-copies#clickhouse",
 	"databases#mysql-with-your-own-commands":       "database-copies#mysql-with-your-own-commands",
-	"databases#how-the-sweep-notices":              "database-copies#how-the-sweep-notices",
+	"databases#how-the-sweep-notices":              "real-data#how-the-sweep-notices",
 	"databases#outside-a-copy-of-postgresql":       "database-copies#outside-a-copy-of-postgresql",
 	"databases#outside-a-copy-of-mysql-or-mariadb": "database-copies#outside-a-copy-of-mysql-or-mariadb",
 	"databases#replication-slots":                  "database-copies#replication-slots",
@@ -101,6 +101,17 @@ var moved = map[string]string{
 	"upgrading#dependencies":                       "upgrading",
 	"upgrading#input-and-schemas":                  "upgrading",
 	"upgrading#the-verdict":                        "upgrading",
+
+	"databases#when-your-real-data-is-written":              "real-data",
+	"databases#the-warning-about-real-data":                 "real-data#the-warning-about-real-data",
+	"databases#without-a-copy":                              "real-data#without-a-copy",
+	"databases#past-the-proxy":                              "real-data#past-the-proxy",
+	"databases#outside-the-copy":                            "real-data#outside-the-copy",
+	"databases#foreign-tables":                              "real-data#foreign-tables",
+	"databases#let-the-server-protect-your-data":            "real-data#let-the-server-protect-your-data",
+	"database-copies#past-the-proxy":                        "real-data#past-the-proxy",
+	"database-copies#how-the-sweep-notices":                 "real-data#how-the-sweep-notices",
+	"database-copies#a-role-that-cannot-reach-the-original": "real-data#a-role-that-cannot-reach-the-original",
 }
 
 // outside has the pages of earlier releases whose text is no longer in the binary, each with what is printed in its place.

@@ -60,11 +60,15 @@ func (p *Project) keepOutLocal(s setting, at realdata.Database) {
 
 // suggestServer writes a line of may-connect as a comment, once for each server.
 func (p *Project) suggestServer(address, why string) {
-	numeric := strings.NewReplacer("localhost:", "127.0.0.1:", "[::1]:", "127.0.0.1:").Replace
-	isSame := func(c Choice) bool { return c.Key == "may-connect" && numeric(c.Value) == numeric(address) }
-	if !slices.ContainsFunc(p.Choices, isSame) {
+	if !p.listsServer(address) {
 		p.suggest("may-connect", address, why)
 	}
+}
+
+// listsServer reports whether may-connect has a line for a server, which may be a comment.
+func (p *Project) listsServer(address string) bool {
+	numeric := strings.NewReplacer("localhost:", "127.0.0.1:", "[::1]:", "127.0.0.1:").Replace
+	return slices.ContainsFunc(p.Choices, func(c Choice) bool { return c.Key == "may-connect" && numeric(c.Value) == numeric(address) })
 }
 
 // localServerIn returns the server on loopback that a setting names.

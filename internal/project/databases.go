@@ -3,7 +3,6 @@ package project
 import (
 	"cmp"
 	"fmt"
-	"io"
 	"net"
 	"net/url"
 	"os"
@@ -13,6 +12,7 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency/address"
+	"github.com/fencepostmq/fencepost/internal/sweep/originals"
 	"github.com/fencepostmq/fencepost/internal/sweep/realdata"
 	"github.com/fencepostmq/fencepost/internal/sweep/spec"
 	"github.com/fencepostmq/fencepost/internal/text"
@@ -122,13 +122,7 @@ func isDatabaseFile(s setting) bool {
 	if info, err := os.Stat(s.value); err != nil || !info.Mode().IsRegular() {
 		return s.source != inEnvironment && databaseExtension().MatchString(s.value) && !hostName().MatchString(s.name) && !strings.Contains(s.name, "TOPIC")
 	}
-	const header = "SQLite format 3\x00"
-	begin := make([]byte, len(header))
-	if file, err := os.Open(s.value); err == nil {
-		defer file.Close()
-		_, _ = io.ReadFull(file, begin) // a shorter file differs
-	}
-	return string(begin) == header || s.source != inEnvironment && databaseExtension().MatchString(s.value)
+	return originals.HasSQLiteHeader(s.value) || s.source != inEnvironment && databaseExtension().MatchString(s.value)
 }
 
 // canCopy reports whether each run can get a copy of a database. Otherwise it says so.

@@ -90,7 +90,7 @@ func readWith(ctx context.Context, o Options, l learned) (*Project, error) {
 		return nil, fmt.Errorf("--env-file: %w", err)
 	}
 	p := &Project{
-		Program: spec.Program{Command: slices.Clone(o.Command), Confine: o.Confines, Listen: l.listen},
+		Program: spec.Program{Command: slices.Clone(o.Command), Confine: o.Confines, ConfineSockets: o.Confines, Listen: l.listen},
 		options: o, learned: l, envFile: cmp.Or(o.EnvFile, dotEnv),
 		isUsed: map[string]bool{}, passwords: map[string]string{}, templates: map[string]string{},
 	}
@@ -116,6 +116,7 @@ func readWith(ctx context.Context, o Options, l learned) (*Project, error) {
 	p.describeContainer()
 	if o.Confines {
 		p.choose("confine", "true", "the program reaches only the servers of its run; needs Linux")
+		p.choose("confine-sockets", "true", "that holds for unix sockets, too")
 		p.findLocalServers()
 	}
 	for _, address := range o.MayConnect {

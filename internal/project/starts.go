@@ -224,7 +224,9 @@ func (p *Project) seemsBroker(r confine.Refusal, files []textFile) bool {
 // conclude completes the project after its last start.
 func (p *Project) conclude(s *sweep.Start, files func() []textFile) {
 	for _, r := range p.needed {
-		if r.To.Address.IsValid() {
+		if r.Database == "" && !r.IsBroker && p.listsServer(r.To.String()) {
+			p.Missing = append(p.Missing, fmt.Sprintf("if each run may write to %s, remove the # before may-connect and before that address", r.To))
+		} else if r.To.Address.IsValid() {
 			p.pointAt(r, files())
 		}
 	}

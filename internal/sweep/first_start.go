@@ -36,7 +36,8 @@ type Start struct {
 const maxFirstStart = 90 * time.Second
 
 // StartOnce starts a service without input, on copies of its databases. It never lets it go on with a database that has no copy.
-func StartOnce(ctx context.Context, o Options) (*Start, error) {
+// warn gets a sentence for each original that has changed, also if the start fails.
+func StartOnce(ctx context.Context, o Options, warn func(string)) (*Start, error) {
 	o.Service, o.Timeout = true, maxFirstStart
 	if err := o.Resolve(); err != nil {
 		return nil, err
@@ -48,6 +49,12 @@ func StartOnce(ctx context.Context, o Options) (*Start, error) {
 	if err != nil {
 		return nil, err
 	}
+	s.spec.WatchOriginals(ctx, func(string) {})
+	defer func() {
+		for _, warning := range s.spec.Originals.End() {
+			warn(s.redact(warning))
+		}
+	}()
 	run, stop := context.WithCancel(s.ctx)
 	defer stop()
 	s.spec.WatchRealData(func(string) {}, stop)

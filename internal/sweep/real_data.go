@@ -32,7 +32,7 @@ func (s *session) watchRealData() {
 	})
 }
 
-// reportRealData adds those databases to a result.
+// reportRealData adds those databases to a result, and the originals that have changed. All runs must have ended.
 func (s *session) reportRealData(r *result.Result) {
 	add := func(name string, warnings []string) {
 		for _, warning := range warnings {
@@ -42,6 +42,9 @@ func (s *session) reportRealData(r *result.Result) {
 	add(note.RealData, s.spec.RealData.Warnings())
 	add(note.CopyOff, s.spec.RealData.CopiesTurnedOff())
 	add(note.Bypass, s.spec.RealData.ReachableOriginals())
+	add(note.OriginalChanged, s.spec.Originals.End())
+	add(note.UnixSocket, s.spec.Policy.UnknownSockets())
+	add(note.SetupServer, s.spec.Policy.LastingServers())
 	r.Untested = append(r.Untested, s.spec.RealData.Untested()...)
 	refusals := s.spec.Policy.Refusals()
 	add(note.Refused, confine.Texts(refusals))

@@ -139,6 +139,7 @@ func run(ctx context.Context, o Options, r *result.Result) (err error) {
 		return err
 	}
 	defer func() { err = s.redacted(s.reportOutside(ctx, r, err)) }()
+	s.spec.WatchOriginals(ctx, s.notice)
 	s.watchRealData()
 	defer s.reportRealData(r)
 	defer func() { err = cmp.Or(s.endRuns(ctx), err) }()

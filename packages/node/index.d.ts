@@ -131,6 +131,8 @@ export interface SweepOptions extends Pick<Options, 'faults' | 'brokers' | 'seed
   requireCopy?: string | string[]
   /** Whether the program's connections to all servers but those of its run are refused. It needs Linux. */
   confine?: boolean
+  /** Whether `confine` also refuses unknown unix sockets. */
+  confineSockets?: boolean
   /** What `confine` also allows: HOST:PORT, or the path of a unix socket. */
   mayConnect?: string | string[]
   /** Whether each run may write to data that has no copy: foreign tables of PostgreSQL, and other databases of MySQL. */

@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/process"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
@@ -44,30 +45,53 @@ var (
 	program = text.Regexp(`(?:^|[;&|(\n])\s*(?:(?:exec|env|\w+=\S*)\s+)*([^\s;&|()]+)`)
 )
 
-// Check returns why a command cannot be confined, or nil. If a script hides a container, the refusal of the engine's socket says so.
+// ErrSetuid is the error of Check for a command such as sudo. The program itself could be confined, so only the user may decide to go on.
+var ErrSetuid = errors.New("needs setuid, which a confined program lacks")
+
+// Check returns why a command cannot be confined, or nil.
+// A line such as "docker compose up -d db && ./billing" can be. The refusal of the engine's socket then says what to do.
 func Check(command []string) error {
-	names := slices.Clone(command[:min(1, len(command))])
-	if i := slices.Index(command, "-c"); i > 0 && strings.HasSuffix(command[i-1], "sh") {
-		for _, m := range program().FindAllStringSubmatch(strings.Join(command[i+1:], " "), -1) {
-			names = append(names, m[1])
-		}
+	names := programsIn(command)
+	if len(names) > 0 && lists.Every(names, isContainerEngine) {
+		return errors.New("a container is no child of the command")
 	}
-	for _, name := range names {
-		if containerEngine().MatchString(filepath.Base(name)) {
-			return errors.New("a container is no child of the command")
-		}
-		if needsSetuid(name) {
-			return fmt.Errorf("%s needs setuid, which a confined program lacks", text.Printable(name))
-		}
+	if len(names) > 0 && lists.Every(names, isSnap) {
+		return fmt.Errorf("%s is a snap", text.Printable(names[0]))
+	}
+	if i := slices.IndexFunc(names, needsSetuid); i >= 0 {
+		return fmt.Errorf("%s %w", text.Printable(names[i]), ErrSetuid)
 	}
 	return process.ProbeGate()
 }
 
+// programsIn returns the program of a command, or those in the line of its shell.
+func programsIn(command []string) (names []string) {
+	i := slices.Index(command, "-c")
+	if i < 1 || !strings.HasSuffix(command[i-1], "sh") {
+		return command[:min(1, len(command))]
+	}
+	if isContainerEngine(command[0]) || needsSetuid(command[0]) {
+		return command[:1] // the shell is its child, as in: docker run billing sh -c ./start
+	}
+	line := strings.NewReplacer(">&", ">", "\\\n", " ").Replace(strings.Join(command[i+1:], " ")) // neither begins a command
+	for _, m := range program().FindAllStringSubmatch(line, -1) {
+		if !slices.Contains([]string{"cd", "export", "pwd", "set"}, m[1]) { // the shell does these itself
+			names = append(names, m[1])
+		}
+	}
+	return names
+}
+
+func isContainerEngine(name string) bool { return containerEngine().MatchString(filepath.Base(name)) }
+
+func isSnap(name string) bool {
+	file, _ := exec.LookPath(name)
+	target, _ := os.Readlink(file)
+	return filepath.Base(target) == "snap"
+}
+
 func needsSetuid(name string) bool {
 	file, _ := exec.LookPath(name)
-	if target, _ := os.Readlink(file); filepath.Base(target) == "snap" {
-		return true
-	}
 	info, err := os.Stat(file)
-	return err == nil && info.Mode()&os.ModeSetuid != 0
+	return isSnap(name) || err == nil && info.Mode()&os.ModeSetuid != 0
 }

@@ -1,6 +1,6 @@
 // Package confine decides which servers a program may reach under --confine, and explains each refusal.
 // A TCP address is refused unless it is known to be safe. What probably listens there changes only the explanation, and whether the sweep goes on.
-// A unix socket is refused only if it seems to lead to a database or a container engine.
+// With --confine-sockets, the same holds for a unix socket. Without it, one is refused only if it seems to lead to a database or a container engine.
 package confine
 
 import (
@@ -16,17 +16,21 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/sweep/process"
 	"github.com/fencepostmq/fencepost/internal/sweep/realdata"
+	"github.com/fencepostmq/fencepost/internal/text"
 )
 
 // A Policy is shared by the runs of one sweep. It is safe for concurrent use, and a nil one has refused nothing.
 type Policy struct {
-	MayConnect     []string // HOST:PORT, or the path of a unix socket
-	HasFixedBroker bool     // the sweep has --listen
-	RealData       *realdata.Watch
-	Notice         func(string)
+	MayConnect      []string // HOST:PORT, or the path of a unix socket
+	ConfinesSockets bool     // an unknown unix socket is refused
+	HasFixedBroker  bool     // the sweep has --listen
+	RealData        *realdata.Watch
+	Notice          func(string)
+
+	sockets, lasting warningList // see UnknownSockets and LastingServers
 
 	mu       sync.Mutex
-	allowed  map[process.Destination]bool // those that took a search, by keyOf
+	allowed  map[process.Destination]decision // those that took a search, by keyOf
 	refusals []*Refusal
 	err      error
 }
@@ -37,35 +41,61 @@ type Run struct {
 	Addresses     func() []string // of its brokers, proxies and {port}s; any goroutine calls it
 	WithoutFaults bool
 
-	refusals []*Refusal // the lock of the policy guards them
+	// Until the gate of the run is closed, the lock of the policy guards these.
+	refusals []*Refusal
+	ofSetup  []netip.AddrPort // the servers that the run has reached with allowForSetup
 }
 
-// Allows decides a connection of a run, and records a refusal.
+// A decision says whether a connection is made, and what the user hears of it.
+type decision int
+
+const (
+	refuse decision = iota
+	allow
+	allowForSetup // the port has been opened during a sweep with --setup
+	allowUnknown  // a unix socket, without ConfinesSockets
+	noServer      // a unix socket that does not exist, as when libpq looks for Kerberos. It fails either way, so it is not reported
+)
+
+// Allows decides a connection of a run, and records what the user has to know.
 func (p *Policy) Allows(run *Run, gate *process.Gate, to process.Destination) bool {
 	if isHarmless(to, run.Dir, run.Addresses()) {
 		return true
 	}
 	p.mu.Lock()
-	isAllowed := p.allowed[keyOf(to)]
+	d, isKnown := p.allowed[keyOf(to)]
 	p.mu.Unlock()
-	isAllowed = isAllowed || p.search(gate, to)
+	if !isKnown {
+		d = p.search(gate, to)
+	}
+	if d == allowUnknown {
+		p.noteSocket(to.Socket)
+	}
 
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if !isAllowed {
+	switch d {
+	case noServer:
+		return !p.ConfinesSockets // a server may create it before the kernel looks
+	case refuse:
 		p.refuseLocked(run, to)
 		return false
+	case allowForSetup:
+		run.ofSetup = text.AppendNew(run.ofSetup, canonical(to.Address))
 	}
 	if p.allowed == nil {
-		p.allowed = map[process.Destination]bool{}
+		p.allowed = map[process.Destination]decision{}
 	}
-	p.allowed[keyOf(to)] = true
+	p.allowed[keyOf(to)] = d
 	return true
 }
 
+// systemSocket matches the sockets through which libc looks up hosts and users, and those of the system's log.
+var systemSocket = text.Regexp(`^(?:/dev/log|/var/lib/sss/pipes/nss|(?:/var)?/run/(?:nscd|nslcd|avahi-daemon|systemd/(?:journal|resolve|userdb))/[^/]+)$`)
+
 const dnsPort = 53
 
-// isHarmless reports whether a destination belongs to the run, or is DNS. It is pure.
+// isHarmless reports whether a destination belongs to the run, or is the system's for names or logs. It is pure.
 func isHarmless(to process.Destination, dir string, own []string) bool {
 	if to.Unreadable != "" {
 		return false
@@ -77,6 +107,9 @@ func isHarmless(to process.Destination, dir string, own []string) bool {
 		}
 		return to.Address.Port() == dnsPort || slices.ContainsFunc(own, isSame)
 	}
+	if systemSocket().MatchString(path.Clean(to.Socket)) {
+		return true
+	}
 	if dir != "" && strings.HasPrefix(path.Clean(to.Socket), dir+"/") {
 		return true
 	}
@@ -84,25 +117,44 @@ func isHarmless(to process.Destination, dir string, own []string) bool {
 	return isPostgres && slices.Contains(own, "127.0.0.1:"+port)
 }
 
-// search reports whether the user, --setup or the program itself accounts for a server.
-func (p *Policy) search(gate *process.Gate, to process.Destination) bool {
+// search finds out whether the user, --setup or the program itself accounts for a server.
+func (p *Policy) search(gate *process.Gate, to process.Destination) decision {
 	if to.Unreadable != "" {
-		return false
+		return refuse
 	}
 	if to.Socket != "" {
-		return !p.leadsToData(to) || slices.Contains(p.MayConnect, to.Socket) || gate.Serves(to)
+		return p.searchSocket(gate, to)
 	}
-	if slices.ContainsFunc(p.MayConnect, func(entry string) bool {
+	leadsThere := func(entry string) bool {
 		return slices.Contains(resolve(entry, to.Address.Port()), canonical(to.Address))
-	}) {
-		return true
 	}
-	return gate.Serves(to) || p.RealData.IsOfSetup(connectionTo(to))
+	switch {
+	case slices.ContainsFunc(p.MayConnect, leadsThere), gate.Serves(to):
+		return allow
+	case p.RealData.IsOfSetup(connectionTo(to)):
+		return allowForSetup
+	}
+	return refuse
 }
 
-// leadsToData reports whether a unix socket is that of a database or of a container engine. Most are the system's, such as that of the log.
+func (p *Policy) searchSocket(gate *process.Gate, to process.Destination) decision {
+	exists := process.SocketExists(to.Socket) // first, because the program may be about to create it
+	switch {
+	case slices.Contains(p.MayConnect, to.Socket), gate.Serves(to):
+		return allow
+	case p.leadsToData(to):
+		return refuse
+	case !exists:
+		return noServer
+	case p.ConfinesSockets:
+		return refuse
+	}
+	return allowUnknown
+}
+
+// leadsToData reports whether a unix socket seems to be that of a database or of a container engine.
 func (p *Policy) leadsToData(to process.Destination) bool {
-	if containerEngine().MatchString(path.Base(to.Socket)) {
+	if isContainerEngine(to.Socket) {
 		return true
 	}
 	product, _ := p.RealData.DatabaseAt(context.Background(), connectionTo(to))

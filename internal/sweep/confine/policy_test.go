@@ -14,6 +14,7 @@ func TestHarmless(t *testing.T) {
 		"127.0.0.1:7000": true, "[::1]:7000": true, "0.0.0.0:7000": true, "[::ffff:127.0.0.1]:7000": true, "127.0.0.53:53": true,
 		"127.0.0.2:7000": false, "127.0.0.1:7001": false, "127.0.0.1:0": false,
 		"/run-dir/redis.sock": true, "/run/.s.PGSQL.7000": true,
+		"/dev/log": true, "/var/run/nscd/socket": true, "/run/systemd/journal/socket": true, "/run/systemd/private": false, "/run/nscd/../db.sock": false,
 		"/run/.s.PGSQL.5432": false, "/run/mysqld/mysqld.sock": false, "/run-dir/../redis.sock": false, "/run-dir2/redis.sock": false, "/run/docker.sock": false,
 	} {
 		to := process.Destination{Socket: target}
@@ -41,9 +42,18 @@ func TestCheckAddresses(t *testing.T) {
 }
 
 func TestCheckContainer(t *testing.T) {
-	for line, want := range map[string]bool{"docker run billing": true, "cd app && A=1 exec /usr/bin/podman run billing": true, "./billing --profile docker": false} {
+	for line, want := range map[string]bool{
+		"docker compose up -d db && ./billing": false, "docker run -v $(pwd):/app \\\n billing 2>&1": true,
+		"docker run billing": true, "cd app && A=1 exec /usr/bin/podman run billing": true, "./billing --profile docker": false,
+	} {
 		if err := Check([]string{"sh", "-c", line}); strings.Contains(fmt.Sprint(err), "container") != want {
 			t.Errorf("%s: got %v", line, err)
 		}
+	}
+}
+
+func TestCheckShellInContainer(t *testing.T) {
+	if err := Check([]string{"docker", "run", "billing", "sh", "-c", "./migrate && ./billing"}); !strings.Contains(fmt.Sprint(err), "container") {
+		t.Errorf("got %v", err)
 	}
 }

@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"net/netip"
-	"path"
 	"slices"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/lists"
@@ -65,15 +64,15 @@ func (p *Policy) explain(r *Refusal) string {
 	if r.To.Unreadable != "" {
 		return "because " + r.To.Unreadable + "; to run such a program, add --confine=false"
 	}
-	allow := "add --may-connect " + text.ShellWord(r.To.String())
-	if containerEngine().MatchString(path.Base(r.To.Socket)) {
-		return "probably a container engine. A container cannot be confined: if the program runs in one, add --confine=false, and otherwise " + allow
+	addFlag := "add --may-connect " + text.ShellWord(r.To.String())
+	if isContainerEngine(r.To.Socket) {
+		return "probably a container engine. A container cannot be confined: if the program runs in one, add --confine=false, and otherwise " + addFlag
 	}
 	c := connectionTo(r.To)
 	if name := p.RealData.DependencyAt(context.Background(), c); name != "" {
 		r.isFatal = true
 		return fmt.Sprintf("the original of --dependency %s. Let the program read that variable, and prefer it to .env, or give it {%[1]s.host} and {%[1]s.port}. "+
-			"If it needs something else at that server, %s, but it can then change the original", name, allow)
+			"If it needs something else at that server, %s, but it can then change the original", name, addFlag)
 	}
 	shown, isFree := otherserver.Probe(context.Background(), c.Address)
 	r.IsFree = isFree
@@ -86,18 +85,21 @@ func (p *Policy) explain(r *Refusal) string {
 		if c.Address.Addr().IsLoopback() {
 			advice += "If the address is in the code, stop that broker and add --listen " + c.Address.String() + ". "
 		}
-		return advice + "To let each run read and write the records there, " + allow
+		return advice + "To let each run read and write the records there, " + addFlag
 	}
 	c.Ask = func() string { return shown }
 	if product, remedy := p.RealData.DatabaseAt(context.Background(), c); product != "" {
 		r.Database = product
-		return fmt.Sprintf("probably %s; %s; to let each run write to your real data there, %s", product, remedy, allow)
+		return fmt.Sprintf("probably %s; %s; to let each run write to your real data there, %s", product, remedy, addFlag)
 	}
 	what := cmp.Or(shown, "an unknown server")
+	if c.Process != "" {
+		what = "where " + c.Process + " listens"
+	}
 	if isFree {
 		what = "where nothing listens"
 	}
-	return fmt.Sprintf("%s; to allow it, %s; to cause faults at its calls, give the program its address with --dependency NAME=URL", what, allow)
+	return fmt.Sprintf("%s; to allow it, %s; to cause faults at its calls, give the program its address with --dependency NAME=URL", what, addFlag)
 }
 
 // seemsBroker reports whether the port of an address that could not be asked is one of Kafka's.
@@ -128,7 +130,7 @@ func (p *Policy) list(includes func(*Refusal) bool) []*Refusal {
 	}
 	p.mu.Lock()
 	// One process of the program may have asked for another before that had opened its port.
-	all := lists.Filter(p.refusals, func(r *Refusal) bool { return includes(r) && !p.allowed[keyOf(r.To)] })
+	all := lists.Filter(p.refusals, func(r *Refusal) bool { return includes(r) && p.allowed[keyOf(r.To)] == refuse })
 	p.mu.Unlock()
 	for _, r := range all {
 		<-r.explained
@@ -139,8 +141,12 @@ func (p *Policy) list(includes func(*Refusal) bool) []*Refusal {
 // Refusals returns those of all runs, apart from Err.
 func (p *Policy) Refusals() []*Refusal { return p.list(func(*Refusal) bool { return true }) }
 
-// End returns the texts of the refusals of a run whose gate is closed. Afterwards Err covers that run.
+// End returns the texts of the refusals of a run whose gate is closed. Afterwards Err and LastingServers cover that run.
 func (p *Policy) End(run *Run) []string {
+	if p == nil {
+		return nil
+	}
+	p.findLasting(run)
 	return Texts(p.list(func(r *Refusal) bool { return slices.Contains(run.refusals, r) }))
 }
 

@@ -8,6 +8,7 @@ import (
 	"net/netip"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency/database"
@@ -44,6 +45,7 @@ type guard struct {
 	observer    database.Observer
 	notes       *noteList
 	stop        func()
+	ownSessions *atomic.Int64 // that fingerprints have opened since the last look, and that must not pass for another client
 
 	// Only the goroutine that looks uses these.
 	last           database.Activity
@@ -75,7 +77,7 @@ func (s *Server) startGuard(ctx context.Context, source database.Database) error
 		return fmt.Errorf("%s: %w", s.spec.Name, err)
 	}
 	g := &guard{
-		name: s.spec.Name, application: s.Application(), source: source, observer: observer, notes: &s.notes,
+		name: s.spec.Name, application: s.Application(), source: source, observer: observer, notes: &s.notes, ownSessions: &s.ownSessions,
 		proxies: map[*Proxy]bool{}, looked: make(chan struct{}),
 	}
 	g.look(ctx)
@@ -148,6 +150,7 @@ func (g *guard) lookAtSessions(ctx context.Context) error {
 		return err
 	}
 	now := time.Now()
+	g.known += g.ownSessions.Swap(0)
 	for _, s := range a.Sessions {
 		if s.InDatabase && g.isNew(s) {
 			g.known++

@@ -46,6 +46,7 @@ func TestPostgres(t *testing.T) {
 	t.Run("prepared transactions", func(t *testing.T) { testPrepared(t, pg) })
 	t.Run("a pooler", func(t *testing.T) { testPooler(t, pg) })
 	t.Run("a pooler with one database", func(t *testing.T) { testFixedPooler(t, pg) })
+	t.Run("a changed original", func(t *testing.T) { testPostgresChanges(t, pg) })
 	t.Run("a user who cannot enter the original", func(t *testing.T) { testLockedOut(t, pg) })
 	server := open(t, "DB="+pg.NewDatabase(t, accounts), Options{})
 	t.Run("shapes", func(t *testing.T) { testShapes(t, server) })

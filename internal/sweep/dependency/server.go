@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency/address"
@@ -76,6 +77,7 @@ type Server struct {
 	isOfRun   bool
 
 	sharedWarning string
+	ownSessions   atomic.Int64 // see guard
 
 	mu       sync.Mutex
 	closeErr error // of the servers of runs

@@ -59,11 +59,15 @@ const (
 	TopicOrder     = "topic-order"
 	Keys           = "keys"
 	LowCommit      = "low-commit"
+
+	OriginalChanged = "original-changed"
+	UnixSocket      = "unix-socket"
+	SetupServer     = "setup-server"
 )
 
 // IsAboutRealData reports whether a note says that the program reaches something outside the sweep, or has tried to.
 func (n Note) IsAboutRealData() bool {
-	return slices.Contains([]string{Bypass, Outside, NoCopy, RealData, CopyOff}, n.Name)
+	return slices.Contains([]string{Bypass, Outside, NoCopy, RealData, CopyOff, OriginalChanged, UnixSocket, SetupServer}, n.Name)
 }
 
 // Names lists the notes that can be forbidden.
@@ -71,7 +75,7 @@ var Names = []string{
 	Unserved, UnknownTopic, EmptyTopic, Uncommitted, Blocked, Stale, Teardown, Bypass, Twice, NewTopic, Undecided,
 	Repeated, GivenUp, StillFailing, Idle, FailingCall, Moved, Doubled, Registry, Outside,
 	NoEffect, NoConfirmation, Differs, Background, Expired, NoCopy, NoRecord, Sigterm, Rebalance, Order,
-	RealData, SharedKey, Resent, TopicOrder, Keys, CopyOff, Refused, LowCommit,
+	RealData, SharedKey, Resent, TopicOrder, Keys, CopyOff, Refused, LowCommit, OriginalChanged, UnixSocket, SetupServer,
 }
 
 // WithoutFaults returns what the user should know about two runs without faults.

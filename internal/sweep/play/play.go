@@ -146,6 +146,7 @@ func Run(ctx context.Context, at Setting, script *Script, t cell.Trial) (*record
 	}
 	p.Rec.Seconds = time.Since(began).Seconds()
 	p.Rec.Refused = p.Spec.Policy.End(p.Stage.Confined)
+	p.Spec.Originals.EndRun()
 	return &p.Rec, cmp.Or(p.checkDatabases(ctx), p.Spec.Policy.Err(), p.checkCopies(), err)
 }
 

@@ -22,6 +22,9 @@ func (*Gate) Close() {}
 // Serves reports false.
 func (*Gate) Serves(Destination) bool { return false }
 
+// SocketExists reports false.
+func SocketExists(string) bool { return false }
+
 // ServerName returns "".
 func ServerName(Destination) string { return "" }
 

@@ -62,23 +62,40 @@ func listenersAt(to Destination) (inodes []string) {
 	return inodes
 }
 
+// SocketExists reports whether a unix socket has a file, or has an abstract name that is in use.
+func SocketExists(socket string) bool {
+	if isAbstract(socket) {
+		return unixListenersAt(socket) != nil
+	}
+	_, err := os.Stat(socket)
+	return !os.IsNotExist(err)
+}
+
+func isAbstract(socket string) bool { return strings.HasPrefix(socket, "@") }
+
+// unixListenersAt also returns a socket that is only bound, because one for datagrams never listens.
 func unixListenersAt(socket string) (inodes []string) {
 	file, err := os.Stat(socket)
-	if err != nil {
+	if err != nil && !isAbstract(socket) {
 		return nil
 	}
-	const flags, inode, path, listens = 3, 6, 7, "00010000"
-	table, _ := os.ReadFile("/proc/net/unix")
-	for line := range strings.Lines(string(table)) {
-		f := strings.Fields(line)
-		if len(f) <= path || f[flags] != listens {
-			continue
+	isSame := func(bound string) bool {
+		if isAbstract(socket) {
+			return bound == socket || strings.HasPrefix(bound, socket+"@") // the table has @ for the zeros with which Node pads a name
 		}
-		bound := strings.Join(f[path:], " ")
 		if !filepath.IsAbs(bound) { // the table lacks the server's directory
 			bound = filepath.Join(filepath.Dir(socket), filepath.Base(bound))
 		}
-		if other, err := os.Stat(bound); err == nil && os.SameFile(file, other) {
+		other, err := os.Stat(bound)
+		if os.IsNotExist(err) { // the table has the first name, and a JVM renames .java_pid7.tmp to .java_pid7
+			return strings.HasPrefix(filepath.Base(bound), filepath.Base(socket)+".")
+		}
+		return err == nil && os.SameFile(file, other)
+	}
+	const inode, path = 6, 7
+	table, _ := os.ReadFile("/proc/net/unix")
+	for line := range strings.Lines(string(table)) {
+		if f := strings.Fields(line); len(f) > path && isSame(strings.Join(f[path:], " ")) {
 			inodes = append(inodes, f[inode])
 		}
 	}

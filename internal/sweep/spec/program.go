@@ -56,8 +56,9 @@ type Program struct {
 	CallsKey     string   // the header by which a server recognizes a repeated request
 	Responses    []string // NAME=FILE, with a response by which a dependency rejects a call
 
-	Confine    bool     // the program reaches only the servers of its run
-	MayConnect []string // and these: HOST:PORT, or the path of a unix socket
+	Confine        bool     // the program reaches only the servers of its run
+	MayConnect     []string // and these: HOST:PORT, or the path of a unix socket
+	ConfineSockets bool     // Confine also refuses the unix sockets that are not known to be safe
 
 	AllowForeignWrites bool     // a run may write to data that has no copy: foreign tables, and other databases
 	Copies             []string // the dependencies that are copied in any case

@@ -2,6 +2,7 @@ package spec
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"slices"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/sweep/confine"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
+	"github.com/fencepostmq/fencepost/internal/sweep/originals"
 	"github.com/fencepostmq/fencepost/internal/sweep/process"
 	"github.com/fencepostmq/fencepost/internal/sweep/realdata"
 	"github.com/fencepostmq/fencepost/internal/text"
@@ -27,7 +29,7 @@ func (s *Spec) WatchRealData(warn func(string), hold func()) {
 	}
 	s.RealData = realdata.Begin(p)
 	if s.Confine {
-		s.Policy = &confine.Policy{MayConnect: s.MayConnect, HasFixedBroker: s.Listen != "", RealData: s.RealData, Notice: warn}
+		s.Policy = &confine.Policy{MayConnect: s.MayConnect, ConfinesSockets: s.ConfineSockets, HasFixedBroker: s.Listen != "", RealData: s.RealData, Notice: warn}
 	}
 	if s.Confine && len(s.MayConnect) > 0 {
 		warn("each run repeats the program's calls to " + text.Printable(text.JoinAnd(s.MayConnect)) + ", which --may-connect allows")
@@ -35,6 +37,17 @@ func (s *Spec) WatchRealData(warn func(string), hold func()) {
 	for _, warning := range s.RealData.ReachableOriginals() {
 		warn(warning)
 	}
+}
+
+// WatchOriginals sets Originals. Call it after Open, and before the first run.
+func (s *Spec) WatchOriginals(ctx context.Context, warn func(string)) {
+	all := []originals.Source{originals.SQLiteFiles(s.Dir)}
+	for _, server := range s.Servers {
+		if source, ok := server.Original(); ok {
+			all = append(all, source)
+		}
+	}
+	s.Originals = originals.Begin(ctx, warn, all...)
 }
 
 // checkConfinement returns an error if the program has to be confined, and cannot be.

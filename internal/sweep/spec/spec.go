@@ -17,6 +17,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/confine"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
+	"github.com/fencepostmq/fencepost/internal/sweep/originals"
 	"github.com/fencepostmq/fencepost/internal/sweep/otherserver"
 	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
@@ -50,6 +51,7 @@ type Spec struct {
 	Brokers          *otherserver.Brokers       // that the runs have found so far
 	TableSecrets     *text.SecretSet            // the same
 	RealData         *realdata.Watch            // nil in a single run
+	Originals        *originals.Watch           // the same
 	Policy           *confine.Policy            // nil without Confine
 }
 

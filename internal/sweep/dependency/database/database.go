@@ -73,6 +73,9 @@ type Database interface {
 	Clone(context.Context) (Clone, error)
 	// Originals returns some tables as they are in a new clone.
 	Originals(ctx context.Context, names []string) ([]Table, error)
+	// Fingerprint returns a text for each table of the user's database, which differs after a change of its rows or its definition.
+	// It opens one session, and scans no large table. It is called one at a time.
+	Fingerprint(context.Context) (map[string]string, error)
 	// Close drops the databases that were made.
 	Close() error
 }

@@ -46,6 +46,7 @@ type Source struct {
 	shared              map[string]string     // see RememberShared
 	watched             string                // the database whose properties are among them, or ""
 	stranded            map[string][][]string // the rows of preparedQuery by database; Leftovers sets it
+	unscanned           sync.Map              // the names of the tables whose rows Fingerprint does not read
 
 	creating sync.Mutex // guards the next six
 	conn     *pgconn.PgConn

@@ -151,6 +151,11 @@ public final class Sweep {
     return flags("--confine");
   }
 
+  /** Refuses a confined program unknown unix sockets, too. */
+  public Sweep confineSockets() {
+    return flags("--confine-sockets");
+  }
+
   /** Lets a confined program also reach HOST:PORT, or the path of a unix socket. */
   public Sweep mayConnect(String address) {
     return flags("--may-connect=" + address);

@@ -1,0 +1,36 @@
+//go:build !portable
+
+package process
+
+import (
+	"fmt"
+	"net"
+	"os"
+	"path/filepath"
+	"testing"
+)
+
+func TestUnixListeners(t *testing.T) {
+	dir := t.TempDir()
+	abstract, renamed, datagram := fmt.Sprint("@fencepost-test-", os.Getpid()), filepath.Join(dir, "a"), filepath.Join(dir, "b")
+	for _, name := range []string{abstract, renamed + ".tmp"} {
+		l, err := net.Listen("unix", name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer l.Close()
+	}
+	conn, err := net.ListenPacket("unixgram", datagram)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer conn.Close()
+	if err := os.Rename(renamed+".tmp", renamed); err != nil {
+		t.Fatal(err)
+	}
+	for socket, want := range map[string]bool{abstract: true, renamed: true, datagram: true, abstract + "x": false, datagram + "x": false} {
+		if name := ServerName(Destination{Socket: socket}); (name != "") != want || SocketExists(socket) != want {
+			t.Errorf("%s: got the server %q, and exists is %v", socket, name, SocketExists(socket))
+		}
+	}
+}
