@@ -9,11 +9,8 @@ import (
 
 const gzipMagic = "\x1f\x8b\x08"
 
-// minCopies is how often a sweep has its input in memory at least: as bytes, as text and as records, and in the brokers of its runs.
-const minCopies = 6
-
 // unpack returns the content of gzip data, which may have at most limit bytes. It returns other data as it is.
-func unpack(data []byte, limit, memory int64) ([]byte, error) {
+func unpack(data []byte, limit int64, memory *Memory) ([]byte, error) {
 	if !bytes.HasPrefix(data, []byte(gzipMagic)) {
 		return data, nil
 	}
@@ -25,9 +22,8 @@ func unpack(data []byte, limit, memory int64) ([]byte, error) {
 	if size > limit {
 		return nil, fmt.Errorf("the input has more than %d bytes when it is unpacked", MaxFileSize)
 	}
-	if memory > 0 && size*minCopies > memory {
-		return nil, fmt.Errorf("the input has %d MiB when it is unpacked, and needs at least %d times that of memory, but there are only %d MiB: use fewer records",
-			size>>20, minCopies, memory>>20)
+	if err := memory.reserve(size-int64(len(data)), 0); err != nil { // the packed bytes are counted already
+		return nil, err
 	}
 	content := bytes.NewBuffer(make([]byte, 0, size+bytes.MinRead))
 	_, err = gunzip(content, data, size)

@@ -41,10 +41,10 @@ func TestGzip(t *testing.T) {
 
 func TestGzipLimit(t *testing.T) {
 	packed := []byte(gzipped(strings.Repeat("a", 1000)))
-	if content, err := unpack(packed, 1000, 0); err != nil || len(content) != 1000 {
+	if content, err := unpack(packed, 1000, nil); err != nil || len(content) != 1000 {
 		t.Errorf("at the limit: %d bytes, %v", len(content), err)
 	}
-	if _, err := unpack(packed, 999, 0); err == nil {
+	if _, err := unpack(packed, 999, nil); err == nil {
 		t.Error("too many bytes are accepted")
 	}
 }
@@ -55,7 +55,7 @@ func TestGzipMemory(t *testing.T) {
 		7 << 20: "1 <> a;",
 		4 << 20: "orders: the input has 1 MiB when it is unpacked, and needs at least 6 times that of memory, but there are only 4 MiB: use fewer records",
 	} {
-		if got := summaryOfFile(t, "orders", packed, Options{Memory: memory}); got != want {
+		if got := summaryOfFile(t, "orders", packed, Options{Memory: &Memory{Limit: memory}}); got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}

@@ -66,8 +66,8 @@ type Options struct {
 	// Schemas encodes the keys and values, if it has a schema for Topic.
 	Schemas *schema.Set
 	Topic   string
-	// Memory is what the process may use, in bytes, or 0 if that is not known. A gzip file that cannot fit is rejected.
-	Memory int64
+	// Memory rejects an input that cannot fit. All its files have the same. It may be nil.
+	Memory *Memory
 
 	extension string // of the file, in lower case and without .gz
 	inFolder  bool
@@ -86,7 +86,7 @@ func ReadWith(path string, o Options) (*File, error) {
 
 // readFile reads a file that may have limit bytes when it is unpacked.
 func readFile(path string, o Options, limit int64) (*File, error) {
-	data, err := text.ReadFile(path, MaxFileSize)
+	data, err := o.Memory.readFile(path)
 	if err != nil {
 		return nil, err
 	}
@@ -130,6 +130,9 @@ func Parse(data []byte, o Options) (*File, error) {
 	f := new(File)
 	entries, read, err := f.split(s, o)
 	if err != nil {
+		return nil, err
+	}
+	if err := o.Memory.reserve(0, len(entries)); err != nil {
 		return nil, err
 	}
 	f.Records, f.Lines = make([]readback.Record, len(entries)), make([]int, len(entries))

@@ -8,5 +8,5 @@ func MachineMemory() int64 {
 	return int64(min(memory, 1<<62))
 }
 
-// OwnMemory is MachineMemory, or the limit of this process if that is lower.
+// OwnMemory is MachineMemory, or what the limit of this process leaves if that is less.
 func OwnMemory() int64 { return int64(min(uint64(MachineMemory()), addressSpace())) }

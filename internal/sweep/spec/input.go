@@ -123,12 +123,13 @@ func (s *Spec) InOrder() *Spec {
 
 func (p *Program) readFiles(schemas *schema.Set, notice func(string)) (map[string][]inputRecord, error) {
 	byTopic := make(map[string][]inputRecord)
+	memory := &recordfile.Memory{Limit: process.OwnMemory()}
 	for _, spec := range p.Inputs {
 		topic, name, _ := strings.Cut(spec, "=")
 		if topic == "" || name == "" {
 			return nil, fmt.Errorf("invalid --input %q: want TOPIC=FILE, such as orders=orders.jsonl", spec)
 		}
-		file, err := recordfile.ReadWith(name, recordfile.Options{Key: p.InputKey, KeySeparator: p.KeySeparator, Format: p.InputFormat, Schemas: schemas, Topic: topic, Memory: process.OwnMemory()})
+		file, err := recordfile.ReadWith(name, recordfile.Options{Key: p.InputKey, KeySeparator: p.KeySeparator, Format: p.InputFormat, Schemas: schemas, Topic: topic, Memory: memory})
 		if err != nil {
 			return nil, fmt.Errorf("--input: %w", err)
 		}
