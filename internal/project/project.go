@@ -83,7 +83,9 @@ func (o Options) again(flags ...string) string {
 
 // Read reads the settings of the current directory. It connects only to ports of this machine.
 // Unless the program will be confined, it does not even connect to those if a setting names another host.
-func Read(ctx context.Context, o Options) (*Project, error) { return readWith(ctx, o, learned{}) }
+func Read(ctx context.Context, o Options) (*Project, error) {
+	return readWith(ctx, o, learned{partitions: map[string]int{}})
+}
 
 func readWith(ctx context.Context, o Options, l learned) (*Project, error) {
 	if _, err := os.Stat(o.EnvFile); o.EnvFile != "" && err != nil {
@@ -304,12 +306,29 @@ func (p *Project) Learn(start *sweep.Start) {
 		}
 	}
 	for _, topic := range start.Asks {
-		if !slices.Contains(p.Inputs, topic) && !naming.IsFrameworkTopic(topic) {
+		isInput := slices.Contains(p.Inputs, topic)
+		if !isInput && naming.IsFrameworkTopic(topic) {
+			continue
+		}
+		if p.learned.partitions[topic] > 1 {
+			p.choose("topics", p.WithPartitions(topic)[0], "the program creates this topic with so many partitions")
+		} else if !isInput {
 			p.choose("topics", topic, "the program asks for this topic at its start")
 		}
 	}
 	p.learnPorts(start)
 	p.suggestInput()
+}
+
+// WithPartitions returns topics as --topic takes them: orders:3 if the program creates orders with three partitions.
+func (p *Project) WithPartitions(topics ...string) (all []string) {
+	for _, topic := range topics {
+		if n := p.learned.partitions[topic]; n > 1 {
+			topic += ":" + strconv.Itoa(n)
+		}
+		all = append(all, topic)
+	}
+	return all
 }
 
 // learnPorts finds the settings of the ports at which the program has listened.
@@ -362,5 +381,7 @@ func (p *Project) suggestInput() {
 		p.suggest("input", "orders=orders.jsonl", "a topic that the program reads, and a file with its records")
 	}
 	p.suggest("input-key", "id", "if records need keys, the JSON field that has the key")
-	p.suggest("topics", topic+":2", "two partitions add the cells in which one moves to a second instance")
+	if p.learned.partitions[topic] < 2 {
+		p.suggest("topics", topic+":2", "two partitions add the cells in which one moves to a second instance")
+	}
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net"
 	"os"
 	"path/filepath"
@@ -32,6 +33,7 @@ type Starter func(program spec.Program, topics []string) (*sweep.Start, error)
 type learned struct {
 	needsService bool // the settings for the host are not enough
 	topics       []string
+	partitions   map[string]int // of the topics that the program creates
 	listen       string
 	guesses      []guess
 	tried        []string // each guess so far, by its first name and value
@@ -79,6 +81,7 @@ func (p *Project) try(start Starter) *sweep.Start {
 	for _, topic := range p.learned.topics {
 		s.Asks = text.AppendNew(s.Asks, topic)
 	}
+	maps.Copy(p.learned.partitions, s.Partitions) // the next start may find the topic, and not create it
 	return s
 }
 
@@ -99,7 +102,7 @@ func (p *Project) startWithFiles(start Starter) (*sweep.Start, error) {
 	for name := range p.templates {
 		program.Templates = append(program.Templates, filepath.Join(dir, name))
 	}
-	return start(program, p.learned.topics)
+	return start(program, p.WithPartitions(p.learned.topics...))
 }
 
 // failuresOf returns why a program has not come to its input, each a sentence.

@@ -138,3 +138,23 @@ func TestCheck(t *testing.T) {
 	failures, _ := p.Check(nil, errors.New("no login"))
 	wantSentence(t, failures, "no login")
 }
+
+// The program creates its topics only if they are missing, and reads only at its second start.
+func TestPartitions(t *testing.T) {
+	p := readConfined(t, nil, Options{Command: []string{"./billing"}})
+	p, err := Describe(t.Context(), p, func(_ spec.Program, topics []string) (*sweep.Start, error) {
+		if topics == nil {
+			return &sweep.Start{HasConnected: true, Asks: []string{"orders", "paid", "audit"}, Partitions: map[string]int{"orders": 3, "paid": 6}}, nil
+		}
+		if !slices.Equal(topics, []string{"orders:3", "paid:6", "audit"}) {
+			t.Errorf("the second start has %q", topics)
+		}
+		return &sweep.Start{HasConnected: true, Reads: []string{"orders"}}, nil
+	})
+	if err != nil || strings.Contains(p.Scenario(), "orders:2") {
+		t.Fatalf("got %+v and %v", p, err)
+	}
+	for _, want := range []string{"\n  - orders:3 ", "\n  - paid:6 ", "\n  - audit "} {
+		wantSentence(t, []string{p.Scenario()}, want)
+	}
+}

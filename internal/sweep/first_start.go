@@ -22,11 +22,12 @@ type Start struct {
 	RealData []string          // the warnings about databases without a copy, because of which it was not started, or was stopped
 	Refused  []confine.Refusal // each server that Confine has kept it from
 
-	HasConnected bool     // to the broker
-	Reads, Asks  []string // the topics that it has fetched from, and those that it has asked for
-	Listens      int      // at so many ports
-	NewPorts     []uint16 // that this machine has opened meanwhile
-	UsualBroker  string   // the usual address of Kafka, if its output has that
+	HasConnected bool           // to the broker
+	Reads, Asks  []string       // the topics that it has fetched from, and those that it has asked for
+	Partitions   map[string]int // by topic: how many it has asked for, when it tried to create the topic
+	Listens      int            // at so many ports
+	NewPorts     []uint16       // that this machine has opened meanwhile
+	UsualBroker  string         // the usual address of Kafka, if its output has that
 	HasExited    bool
 	ExitCode     int
 	Output       string // the end of what it has printed, without secrets
@@ -87,5 +88,6 @@ func StartOnce(ctx context.Context, o Options, warn func(string)) (*Start, error
 	start.HasConnected, start.Reads, start.Asks, start.Listens = habits.Broker || len(r.Survey.Unknown) > 0, habits.Topics, r.Survey.Unknown, habits.Ports
 	start.HasExited, start.Output = r.Ending == recording.Exited || r.Ending == recording.Crashing, s.redact(r.Output)
 	start.UsualBroker, start.ExitCode = otherserver.UsualAddress().FindString(r.Output), r.ExitCode
+	start.Partitions = r.Survey.Partitions
 	return start, nil
 }

@@ -168,6 +168,7 @@ type Survey struct {
 	Habits map[string]pace.Habits `json:",omitempty"` // by process, from the first run of an application
 
 	Background *compare.Background `json:"-"` // only from a run without input
+	Partitions map[string]int      `json:"-"` // by topic, only from play.FirstStart
 
 	Pace    pace.Pace
 	Usage   process.Usage

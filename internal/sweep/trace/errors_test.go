@@ -21,3 +21,14 @@ func TestErrorsAfterTheFault(t *testing.T) {
 		t.Errorf("got %+v", got)
 	}
 }
+
+func TestCreatedTopics(t *testing.T) {
+	p := newProgram()
+	for topic, code := range map[string]int16{"new": 0, "old": kerr.TopicAlreadyExists.Code, "rejected": kerr.InvalidPartitions.Code} {
+		p.send(1, &kmsg.CreateTopicsRequest{Topics: []kmsg.CreateTopicsRequestTopic{{Topic: topic, NumPartitions: 3}}},
+			&kmsg.CreateTopicsResponse{Topics: []kmsg.CreateTopicsResponseTopic{{Topic: topic, ErrorCode: code}}})
+	}
+	if got := p.State().Created; len(got) != 2 || got["new"] != 3 || got["old"] != 3 {
+		t.Errorf("got %v", got)
+	}
+}

@@ -98,6 +98,8 @@ func (t *Trace) endLocked(x *exchange) {
 		e = t.committedLocked(x)
 	case *kmsg.TxnOffsetCommitRequest:
 		e = t.committedInTxnLocked(x, body)
+	case *kmsg.CreateTopicsRequest:
+		t.createdLocked(x, body)
 	case *kmsg.OffsetFetchRequest:
 		t.askedLocked(body)
 	case *kmsg.EndTxnRequest:
@@ -199,6 +201,26 @@ func (t *Trace) producedLocked(x *exchange, req *kmsg.ProduceRequest) Event {
 		t.state.Failures = add(t.state.Failures, Failure{x.life, t.events.seconds(time.Now()), e.Error != ""})
 	}
 	return e
+}
+
+// createdLocked also counts a topic that exists, because the run may have created it when the program looked for it.
+func (t *Trace) createdLocked(x *exchange, req *kmsg.CreateTopicsRequest) {
+	resp, ok := x.reply.Result.(*kmsg.CreateTopicsResponse)
+	if !ok || req.ValidateOnly {
+		return
+	}
+	exists := map[string]bool{}
+	for _, topic := range resp.Topics {
+		exists[topic.Topic] = topic.ErrorCode == 0 || topic.ErrorCode == kerr.TopicAlreadyExists.Code
+	}
+	if t.state.Created == nil {
+		t.state.Created = map[string]int{}
+	}
+	for _, topic := range req.Topics {
+		if exists[topic.Topic] {
+			put(t.state.Created, topic.Topic, max(int(topic.NumPartitions), len(topic.ReplicaAssignment)))
+		}
+	}
 }
 
 // describedLocked records which topics of a Metadata response do not exist.

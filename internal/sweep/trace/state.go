@@ -22,6 +22,7 @@ type State struct {
 	Written  map[Partition]int64 `json:",omitempty"` // the offset after the last record that it has written
 	Groups   map[string]bool     // that it has joined
 	Unknown  map[string]bool     // topics that did not exist when it last asked for them
+	Created  map[string]int      `json:"-"` // the number of partitions with which it has tried to create a topic
 	// Transactions has the transactional ids that the program has used.
 	Transactions map[string]Transaction
 
@@ -228,6 +229,7 @@ func (s *State) IsShareConsumer() bool { return s.Requests[kmsg.ShareFetch].Arri
 func (s *State) clone() State {
 	c := *s
 	c.Requests, c.Topics, c.Inputs = maps.Clone(s.Requests), maps.Clone(s.Topics), maps.Clone(s.Inputs)
+	c.Created = maps.Clone(s.Created)
 	c.Groups, c.Unknown, c.Transactions = maps.Clone(s.Groups), maps.Clone(s.Unknown), maps.Clone(s.Transactions)
 	c.Written, c.Lives = maps.Clone(s.Written), slices.Clone(s.Lives)
 	for i := range c.Lives {
