@@ -22,6 +22,15 @@ func inProject(t *testing.T, dir string, args ...string) (output string, code in
 	return p.Stdout.String() + p.Stderr.String(), p.Wait(t)
 }
 
+// inShell is inProject for a line of the shell, with some variables.
+func inShell(t *testing.T, dir string, env []string, line string) (output string, code int) {
+	t.Helper()
+	path := "PATH=" + filepath.Dir(commandtest.Path(t)) + ":" + os.Getenv("PATH")
+	p := commandtest.Start(t, nil, "", "env", slices.Concat([]string{"-i", path}, env, []string{"sh", "-c", `cd "$0" || exit; ` + line, dir})...)
+	<-p.Ended
+	return p.Stdout.String() + p.Stderr.String(), p.Wait(t)
+}
+
 func projectWith(t *testing.T, dotEnv string) (dir string) {
 	return filepath.Dir(commandtest.WriteFile(t, ".env", dotEnv))
 }
@@ -73,6 +82,27 @@ func TestDependencyPasswordWithAt(t *testing.T) {
 	dir := projectWith(t, "DATABASE_URL=postgres://with_at:a@s3cret@127.0.0.1:"+pg.Port+"/with_at")
 	if output, _ := inProject(t, dir, "init", "--", "true"); !strings.Contains(output, "exited with code 0") || strings.Contains(output, "s3cret") {
 		t.Errorf("want a start, and no password:\n%s", output)
+	}
+}
+
+func TestDependencyPasswordFile(t *testing.T) {
+	t.Parallel()
+	pg := servertest.StartPostgres(t)
+	admin := pg.URL(servertest.Admin, "postgres")
+	servertest.MustQuery(t, admin, "CREATE ROLE shop LOGIN CREATEDB PASSWORD 'Right9pw'")
+	servertest.MustQuery(t, admin, "CREATE DATABASE shop OWNER shop")
+	for name, c := range map[string]struct{ inFile, inShell, want string }{
+		"the file is right":     {"Right9pw", "Other8pw", "has started"},
+		"the variable is right": {"Other8pw", "Right9pw", "has started"},
+		"both are wrong":        {"Other8pw", "Other8pw", "the variable DATABASE_PASSWORD"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			env := []string{"PGPASSFILE=" + commandtest.WriteFile(t, "pgpass", "*:*:*:shop:"+c.inFile), "DATABASE_PASSWORD=" + c.inShell}
+			output, _ := inShell(t, t.TempDir(), env, "fencepost sweep --list --dependency DATABASE_URL=postgres://shop@127.0.0.1:"+pg.Port+"/shop -- touch started; test -e started && echo has started")
+			if !strings.Contains(output, c.want) || strings.Contains(output, c.inShell) {
+				t.Errorf("want %q, and no password:\n%s", c.want, output)
+			}
+		})
 	}
 }
 

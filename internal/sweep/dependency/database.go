@@ -168,3 +168,13 @@ func (h *databaseHandler) close() {
 	h.noteLeaks()
 	h.server.dropping.Go(h.Drop)
 }
+
+// IsPasswordRejected tries a login. It reports false if that shows nothing, as when the server is down.
+func (s Spec) IsPasswordRejected(ctx context.Context) bool {
+	if s.hasOwnServer() {
+		return false // only a run starts it
+	}
+	a := address.Split(s.URL)
+	e := engineOf(a)
+	return e != nil && e.RejectsPassword != nil && e.RejectsPassword(ctx, a)
+}

@@ -2,6 +2,7 @@ package spec
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"maps"
 	"net/url"
@@ -31,7 +32,7 @@ func (p *Program) Resolve() error {
 		values[name] = cmp.Or(os.Getenv(name), values[name])
 		p.FileEnv = append(p.FileEnv, name+"="+values[name])
 	}
-	p.Dependencies = slices.Clone(p.Dependencies)
+	p.Dependencies, p.guessedLogins = slices.Clone(p.Dependencies), map[string]guessedLogin{}
 	for i, entry := range p.Dependencies {
 		name, target, hasURL := strings.Cut(entry, "=")
 		if !variableName().MatchString(name) {
@@ -42,7 +43,12 @@ func (p *Program) Resolve() error {
 				return fmt.Errorf("--dependency %s: no such variable in the environment or in an --env-file: set it, or write %[1]s=URL", name)
 			}
 		}
-		p.Dependencies[i] = name + "=" + withPasswordFrom(values, name, target)
+		password, doubtful := passwordFrom(values, name, target)
+		complete := WithPassword(target, password)
+		p.Dependencies[i] = name + "=" + complete
+		if doubtful != "" && complete != target {
+			p.guessedLogins[name] = guessedLogin{variable: doubtful, givenURL: target}
+		}
 	}
 	return nil
 }
@@ -64,16 +70,44 @@ func ClientVariable(target string) string {
 	return map[dependency.Kind]string{"PostgreSQL": "PGPASSWORD", "MySQL": "MYSQL_PWD"}[d.Kind()]
 }
 
-func withPasswordFrom(file map[string]string, dependency, target string) string {
-	var inFile, inShell string
+// passwordFrom returns the password of a dependency, or "". doubtful is its variable if that may be meant for another database.
+func passwordFrom(file map[string]string, dependency, target string) (password, doubtful string) {
 	for _, name := range PasswordVariables(dependency) {
-		inFile, inShell = cmp.Or(inFile, file[name]), cmp.Or(inShell, os.Getenv(name))
+		if file[name] != "" {
+			return file[name], ""
+		}
 	}
 	client := ClientVariable(target)
 	if client == "" || os.Getenv(client) != "" { // the sweep needs no login, or its driver finds one
-		return WithPassword(target, inFile)
+		return "", ""
 	}
-	return WithPassword(target, cmp.Or(inFile, file[client], inShell))
+	if file[client] != "" {
+		return file[client], client
+	}
+	for _, name := range PasswordVariables(dependency) {
+		if os.Getenv(name) != "" {
+			return os.Getenv(name), name
+		}
+	}
+	return "", ""
+}
+
+// A guessedLogin describes a URL that has got its password from a doubtful variable.
+type guessedLogin struct{ variable, givenURL string }
+
+// checkLogin removes a guessed password if the server accepts only the login without it. If it rejects both, advice names the variable.
+// For example, .pgpass has the password, and the shell has the DATABASE_PASSWORD of another project.
+func (p *Program) checkLogin(ctx context.Context, d dependency.Spec) (_ dependency.Spec, advice string) {
+	guess, isGuessed := p.guessedLogins[d.Name]
+	if !isGuessed || !d.IsPasswordRejected(ctx) {
+		return d, ""
+	}
+	given := d
+	given.URL = guess.givenURL
+	if given.IsPasswordRejected(ctx) {
+		return d, "; the password is that of the variable " + guess.variable
+	}
+	return given, ""
 }
 
 // WithPassword adds a password to the URL of a database that has a user and no password. Redis needs no user. It returns any other URL as it is.

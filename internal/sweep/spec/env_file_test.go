@@ -52,7 +52,8 @@ func TestPasswordPlaces(t *testing.T) {
 		t.Run(c.want, func(t *testing.T) {
 			t.Setenv(ClientVariable(c.url), "")
 			t.Setenv(c.inShell, "shell")
-			got := withPasswordFrom(map[string]string{c.inFile: "file"}, "DB_URL", c.url)
+			password, _ := passwordFrom(map[string]string{c.inFile: "file"}, "DB_URL", c.url)
+			got := WithPassword(c.url, password)
 			if got != c.want || !(dependency.Spec{URL: got}).HasURL(c.url) {
 				t.Errorf("got %s", got)
 			}

@@ -56,6 +56,8 @@ type Program struct {
 	CallsKey     string   // the header by which a server recognizes a repeated request
 	Responses    []string // NAME=FILE, with a response by which a dependency rejects a call
 
+	guessedLogins map[string]guessedLogin // by dependency, see Resolve
+
 	Confine        bool     // the program reaches only the servers of its run
 	MayConnect     []string // and these: HOST:PORT, or the path of a unix socket
 	ConfineSockets bool     // Confine also refuses the unix sockets that are not known to be safe

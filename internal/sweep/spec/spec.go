@@ -114,14 +114,16 @@ func (s *Spec) Open(ctx context.Context, notice func(string)) error {
 	for _, spec := range s.DependencySpecs {
 		options.Databases = append(options.Databases, spec.Vars()[spec.Name+".database"])
 	}
-	for _, spec := range s.DependencySpecs {
+	for i := range s.DependencySpecs {
+		spec, loginAdvice := s.checkLogin(ctx, s.DependencySpecs[i])
+		s.DependencySpecs[i] = spec
 		options.Response, options.WhySharedRedis = s.ResponseOf[spec.Name], s.whySharedRedis(spec)
 		if options.WhySharedRedis != "" && slices.Contains(s.RequiredCopies, spec.Name) {
 			return fmt.Errorf("--require-copy %s: there can be no copy, because %s", spec.Name, options.WhySharedRedis)
 		}
 		server, err := dependency.Open(ctx, spec, options)
 		if err != nil {
-			return fmt.Errorf("%w\n%s", explainVariable(err, spec.Name+"="+spec.URL), phrase.See("a-dependency-fails"))
+			return fmt.Errorf("%w%s\n%s", explainVariable(err, spec.Name+"="+spec.URL), loginAdvice, phrase.See("a-dependency-fails"))
 		}
 		same := slices.IndexFunc(s.Servers, server.SharesDatabase)
 		if s.Servers = append(s.Servers, server); same >= 0 { // each would get a clone of its own
@@ -182,6 +184,9 @@ func (s *Spec) HasDatabase() bool {
 }
 
 func (s *Spec) AggregateNames() []string { return slices.Sorted(maps.Keys(s.Aggregates)) }
+
+// PromisedNames returns the outputs that --expect names.
+func (s *Spec) PromisedNames() []string { return slices.Sorted(maps.Keys(s.Duplicates)) }
 
 // Compares reports whether the comparison decides about the records of a program that ends, instead of the verdict.
 func (s *Spec) Compares() bool {

@@ -23,6 +23,8 @@ type Engine struct {
 	Locate func(address.Address) (host, port, database string)
 	// Speaks reports whether the server of a new connection is of this kind. It may be nil.
 	Speaks func(net.Conn) bool
+	// RejectsPassword tries a login, and reports whether it fails for its password. It may be nil.
+	RejectsPassword func(context.Context, address.Address) bool
 	// SharedSchemes are also those of other kinds of servers, so Speaks decides.
 	SharedSchemes []string
 	// IsOptional keeps a plain proxy for users who make their own databases, and after a DeniedError. Releases had only that for this engine.

@@ -12,7 +12,7 @@ import (
 // Engine is PostgreSQL. Elixir's services have the scheme ecto for any database.
 var Engine = database.Engine{
 	Name: "PostgreSQL", Schemes: []string{"postgres", "postgresql", "pgsql", "postgis", "timescale", "timescalegis"}, SharedSchemes: []string{"ecto"},
-	Open: open, Locate: locate, Speaks: speaks,
+	Open: open, Locate: locate, Speaks: speaks, RejectsPassword: rejectsPassword,
 }
 
 var (
