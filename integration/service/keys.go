@@ -28,7 +28,7 @@ func addToBalance(_ *kgo.Client, o order) error {
 	const script = `"if redis.call('set', KEYS[1], 1, 'NX', 'EX', 999) then redis.call('hincrby', KEYS[2], 'cents', ARGV[1]) end return 1"`
 	command := fmt.Sprintf("EVAL %s 2 seen:%s account:%s %d", script, o.ID, o.Customer, o.Cents)
 	if bug == "repeats" {
-		command = fmt.Sprintf("HINCRBY account:%s cents %d", o.Customer, o.Cents)
+		command = fmt.Sprintf("HINCRBY %saccount:%s cents %d", os.Getenv("KEY_PREFIX"), o.Customer, o.Cents)
 	}
 	_, err := askRedis(command)
 	return err

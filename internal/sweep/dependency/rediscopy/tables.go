@@ -50,7 +50,8 @@ type table struct {
 
 // Tables returns the keys without a time to live, and the names that the tables of the others would have. isFixed reports whether
 // a text is likely the same for every record, as a prefix or the name of a field is.
-func (s *Server) Tables(ctx context.Context, isFixed func(string) bool) (tables []database.Table, expiring []string, err error) {
+// choose, if not nil, returns one of a table's name and its former name, which may have an email address.
+func (s *Server) Tables(ctx context.Context, isFixed func(string) bool, choose func(name, former string) string) (tables []database.Table, expiring []string, err error) {
 	var keys reply
 	err = s.with(ctx, func(c *client) error {
 		databases, err := c.databases()
@@ -63,12 +64,17 @@ func (s *Server) Tables(ctx context.Context, isFixed func(string) bool) (tables 
 		return nil, nil, err
 	}
 	slices.SortFunc(keys.list, func(a, b reply) int { return cmp.Compare(a.at(0).text, b.at(0).text) })
+	isInName := func(part string) bool { return isFixed(part) && !email().MatchString(part) }
 	all := map[string]*table{}
 	for _, k := range keys.list {
 		key, kind := k.at(0).text, k.at(1).text
-		name := tableOf(key, isFixed)
+		prefix := ""
 		if number := k.at(3).text; number != s.original.database {
-			name = "db" + number + "." + name
+			prefix = "db" + number + "."
+		}
+		name := prefix + tableOf(key, isInName)
+		if choose != nil && strings.Contains(key, "@") {
+			name = choose(name, prefix+tableOf(key, isFixed))
 		}
 		if kind == "" {
 			expiring = append(expiring, name)
@@ -93,7 +99,7 @@ var email = text.Regexp(`\w@[\w-]+\.\w`)
 // tableOf returns account for account:ana, and user.orders for user:17:orders. The words of a call then have the last part of that name.
 func tableOf(key string, isFixed func(string) bool) string {
 	parts := strings.Split(key, ":")
-	fixed := slices.DeleteFunc(slices.Clone(parts), func(part string) bool { return part == "" || !isFixed(part) || email().MatchString(part) })
+	fixed := slices.DeleteFunc(slices.Clone(parts), func(part string) bool { return part == "" || !isFixed(part) })
 	if len(fixed) == len(parts) && len(parts) > 1 { // the last is an id that the input does not have
 		fixed = fixed[:len(fixed)-1]
 	}
