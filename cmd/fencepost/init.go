@@ -67,7 +67,7 @@ Exit codes:
 		},
 	}
 	cmd.Flags().StringVar(&o.EnvFile, "env-file", "", "give the program the variables of `FILE`, which win over those of .env")
-	cmd.Flags().StringVar(&o.ComposeFile, "compose-file", "", "read the compose `FILE`, in place of the one that Compose finds")
+	cmd.Flags().StringArrayVar(&o.ComposeFiles, "compose-file", nil, "read the compose `FILE`, in place of the one that Compose finds; repeatable")
 	cmd.Flags().StringVar(&o.ComposeService, "compose-service", "", "give the program the variables of the service `NAME` in the compose file")
 	cmd.Flags().BoolVar(&o.Confines, "confine", true, "let the program reach only the servers of its run, where that is possible")
 	cmd.Flags().StringArrayVar(&o.MayConnect, "may-connect", nil, "let the confined program also reach `ADDRESS`: HOST:PORT, or the path of a unix socket; repeatable")
@@ -108,6 +108,7 @@ func writeScenario(ctx context.Context, out *initOutput, o project.Options) erro
 	if exists && !lacksVariables() {
 		return errScenarioExists
 	}
+	o.NeedsVariables = exists
 	p, err := describeProject(ctx, out, o)
 	if err != nil {
 		return err

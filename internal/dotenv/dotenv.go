@@ -4,7 +4,9 @@ package dotenv
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"os"
+	"strings"
 
 	"github.com/fencepostmq/fencepost/internal/text"
 )
@@ -28,7 +30,7 @@ func Read(path string) (map[string]string, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
-	values, err := Parse(content)
+	values, literals, err := parse(content)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
@@ -39,6 +41,7 @@ func Read(path string) (map[string]string, error) {
 	if room < 0 {
 		return nil, fmt.Errorf("%s: its references add more than %d bytes", path, MaxSize)
 	}
+	maps.Copy(expanded, literals)
 	return expanded, nil
 }
 
@@ -52,4 +55,17 @@ func expand(value string, values map[string]string, depth int, room *int) string
 		*room -= 1 + len(replacement)
 		return cmp.Or(replacement, m[2])
 	})
+}
+
+var (
+	plainName = text.Regexp(`^\w+$`)
+	inQuotes  = strings.NewReplacer(`\`, `\\`, `"`, `\"`, "\n", `\n`, "\r", `\r`)
+)
+
+// Line returns a line from which Read gets exactly this variable, also for the name Kafka:GroupId or the value dlq.${topic}.
+func Line(name, value string) string {
+	if !plainName().MatchString(name) || reference().MatchString(value) {
+		name = `"` + inQuotes.Replace(name) + `"`
+	}
+	return name + `="` + inQuotes.Replace(value) + "\"\n"
 }

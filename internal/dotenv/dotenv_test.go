@@ -41,6 +41,7 @@ func TestValues(t *testing.T) {
 		`V='a\n\'b'`:             `a\n\'b`,
 		`V=it's`:                 "it's",
 		`A="a" V="b"`:            "b",
+		"topics[0]=a\nV=x":       "x",
 		"V=\nB=1":                "",
 		"group-id=billing\nV=x":  "x",
 		"DEBUG # on\nV=x":        "x",
@@ -64,6 +65,16 @@ func TestErrors(t *testing.T) {
 	} {
 		if _, err := read(t, content); err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "s3cret") {
 			t.Errorf("%.20q: got %v, want %q", content, err, want)
+		}
+	}
+}
+
+func TestLine(t *testing.T) {
+	for _, name := range []string{"V", "Kafka:GroupId", "app.topics[0]", `export "a" #b`} {
+		for _, value := range []string{"", "dlq.${topic}", `\${A:-b}\`, "\"a\"=\"b\"\r\n"} {
+			if got, err := read(t, Line(name, value)); !cmp.Equal(got, map[string]string{name: value}) {
+				t.Errorf("%s: got %q and %v", Line(name, value), got, err)
+			}
 		}
 	}
 }

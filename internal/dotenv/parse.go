@@ -3,6 +3,7 @@ package dotenv
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"strings"
 	"unicode"
 
@@ -12,7 +13,9 @@ import (
 // The syntax follows python-dotenv and Node's dotenv, because a value from here wins over the program's own reading of the file.
 // godotenv differs from both in comments, backslashes and names.
 var (
-	assignment = text.Regexp(`^(?:export[ \t]+)?([\pL\pN_.][\pL\pN_. \t\x{a0}-]*)[=:]`)
+	assignment = text.Regexp(`^(?:export[ \t]+)?([\pL\pN_.][\pL\pN_.\[\] \t\x{a0}-]*)[=:]`)
+	// literalLine matches "NAME"="VALUE", which only Line writes. It allows any name, and its value has no references.
+	literalLine = text.Regexp(`^"((?:\\.|[^"\\])+)"="((?:\\.|[^"\\])*)"$`)
 	// noAssignment matches a line that is blank, a comment, or a name without a value.
 	noAssignment = text.Regexp(`^\s*(?:export\s+)?[\pL\pN_.-]*\s*(?:#.*)?$`)
 	quoted       = text.Regexp(`(?s)^(?:"(?:\\.|[^"\\])*"|'(?:\\'|[^'])*')`)
@@ -24,27 +27,38 @@ var (
 
 // Parse returns the variables of a text, and leaves the references in their values as they are.
 func Parse(content string) (map[string]string, error) {
+	values, literals, err := parse(content)
+	maps.Copy(values, literals)
+	return values, err
+}
+
+func parse(content string) (values, literals map[string]string, err error) {
 	if strings.Count(content, "\n") >= maxLines {
-		return nil, fmt.Errorf("want at most %d lines", maxLines)
+		return nil, nil, fmt.Errorf("want at most %d lines", maxLines)
 	}
 	if strings.Contains(content, "\x00") {
-		return nil, errors.New("it is no text")
+		return nil, nil, errors.New("it is no text")
 	}
-	values := map[string]string{}
+	values, literals = map[string]string{}, map[string]string{}
 	for rest := content; rest != ""; {
 		line, after, _ := strings.Cut(rest, "\n")
 		if noAssignment().MatchString(strings.TrimSpace(line)) {
 			rest = after
 			continue
 		}
+		if m := literalLine().FindStringSubmatch(line); m != nil {
+			literals[escapes.Replace(m[1])] = escapes.Replace(m[2])
+			rest = after
+			continue
+		}
 		after, ok := readAssignments(trimBlanks(rest), values)
 		if !ok {
 			number := 1 + strings.Count(strings.TrimSuffix(content, rest), "\n")
-			return nil, fmt.Errorf("line %d: want NAME=VALUE, with each quote closed", number)
+			return nil, nil, fmt.Errorf("line %d: want NAME=VALUE, with each quote closed", number)
 		}
 		rest = after
 	}
-	return values, nil
+	return values, literals, nil
 }
 
 // readAssignments reads up to a comment or the end of a line. A line may have several variables, as in A="1" B="2".

@@ -95,6 +95,9 @@ func (p *Project) writeKey(out *strings.Builder, indent, key string) {
 		if key == "confine" || key == "confine-sockets" || key == "service" { // the keys that are no text
 			value = c.Value
 		}
+		if key == "command" && p.commandList != nil {
+			value = flowList(p.commandList)
+		}
 		line(c.IsExample, head+value+"  # "+text.Printable(c.Why))
 	}
 }
@@ -111,4 +114,13 @@ func scalar(value string) string {
 		return value
 	}
 	return strconv.Quote(value)
+}
+
+// flowList returns a list of YAML in one line.
+func flowList(values []string) string {
+	var quoted []string
+	for _, value := range values {
+		quoted = append(quoted, strconv.Quote(value))
+	}
+	return "[" + strings.Join(quoted, ", ") + "]"
 }

@@ -49,7 +49,8 @@ type Project struct {
 	opensPort  bool
 	needed     []confine.Refusal // those of the last start that the program cannot do without
 
-	hasSkippedService bool // see hasSettingsForHost
+	commandList       []string // if not nil, the file has the command in this form, and not as a line for a shell
+	hasSkippedService bool     // see hasSettingsForHost
 
 	passwords map[string]string // that the sweep would not find, by their variable
 	variables map[string]string // of OwnEnvFile, or nil
@@ -66,13 +67,15 @@ const dotEnv = ".env"
 
 // Options are the flags of init.
 type Options struct {
-	Command                     []string
-	EnvFile                     string // "" for .env
-	ComposeFile, ComposeService string // "" to find them
-	Confines                    bool
-	MayConnect                  []string
-	UsualBroker                 string   // at which a program that cannot be confined may find the user's Kafka, or ""
-	Flags                       []string // as they were typed
+	Command        []string
+	EnvFile        string   // "" for .env
+	ComposeFiles   []string // nil to find them
+	ComposeService string   // "" to find it
+	NeedsVariables bool     // an existing scenario names OwnEnvFile
+	Confines       bool
+	MayConnect     []string
+	UsualBroker    string   // at which a program that cannot be confined may find the user's Kafka, or ""
+	Flags          []string // as they were typed
 }
 
 // again returns the command line that repeats init, with further flags.
@@ -172,6 +175,9 @@ func (p *Project) setVariable(name, value, why string) {
 // chooseCommand comes last, because other choices put placeholders into the arguments.
 func (p *Project) chooseCommand() {
 	shown := p.Program.Redactor().RedactCommand(p.Program.Command)
+	if p.mustAvoidShell() && slices.Equal(shown, p.Program.Command) { // only a shell can fill in a secret
+		p.commandList = shown
+	}
 	if p.unseenHost == "" || p.Program.Confine {
 		p.choose("command", text.ShellLine(shown...), "the built program, and not a build tool")
 	} else {

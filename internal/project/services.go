@@ -22,17 +22,18 @@ import (
 // readCompose reads the compose file, and finds the program's service. A file that the user has not asked for may be invalid.
 func (p *Project) readCompose(ctx context.Context) (err error) {
 	o := p.options
-	if p.compose, err = compose.Read(ctx, o.ComposeFile, o.EnvFile); err != nil {
-		if o.ComposeFile+o.ComposeService != "" {
+	if p.compose, err = compose.Read(ctx, o.ComposeFiles, o.EnvFile); err != nil {
+		if len(o.ComposeFiles) > 0 || o.ComposeService != "" {
 			return err
 		}
 		p.Unread = append(p.Unread, err.Error())
 	}
 	if o.ComposeService != "" {
-		p.service = p.compose.At(o.ComposeService)
+		p.service = cmp.Or(p.compose.Named(o.ComposeService), p.compose.At(o.ComposeService))
 		if p.service == nil {
 			return fmt.Errorf("invalid --compose-service %q: want %s", o.ComposeService, cmp.Or(namesOf(p.compose.Services), "a compose file, see --compose-file"))
 		}
+		p.compose.UseLinksOf(p.service)
 		return nil
 	}
 	fitting := p.compose.Fitting(o.Command)
@@ -46,6 +47,7 @@ func (p *Project) readCompose(ctx context.Context) (err error) {
 			p.compose.Paths[0], namesOf(fitting), o.again("--compose-service", "NAME")))
 	} else if len(fitting) > 0 {
 		p.service = fitting[0]
+		p.compose.UseLinksOf(p.service)
 	}
 	return nil
 }

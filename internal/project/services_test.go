@@ -3,6 +3,7 @@ package project
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -74,13 +75,53 @@ func TestComposeHosts(t *testing.T) {
 }
 
 func TestComposeVariablesStayAsTheyAre(t *testing.T) {
-	for _, value := range []string{`a "b" #c`, `"`, `it's`, `^\d+\n$`, `c:\`, "a\nb", "pa$word", ""} {
+	for _, value := range []string{`a "b" #c`, `"`, `it's`, `^\d+\n$`, `c:\`, "a\nb", "pa$word", "dlq.${topic}", ""} {
 		app := fmt.Sprintf("  app: {build: ., environment: {V: %q}}", strings.ReplaceAll(value, "$", "$$"))
 		dependenciesOf(t, readConfined(t, map[string]string{"compose.yaml": servers + app}, Options{Command: []string{"./billing"}}))
 		if got, err := dotenv.Read(OwnEnvFile); got["V"] != value || err != nil {
 			t.Errorf("got %q and %v, want %q", got, err, value)
 		}
 	}
+}
+
+func TestAsCompose(t *testing.T) {
+	type files = map[string]string
+	const app = "  app: {build: ., environment: [V=base]}"
+	const override = "services: {app: {environment: [V=dev]}}"
+	const profiles = `  app: {build: ., environment: ["V=redis://store"]}
+  a: {image: redis, hostname: store, ports: ["7001:6379"], profiles: [a]}
+  b: {image: redis, hostname: store, ports: ["7002:6379"], profiles: [b]}`
+	for name, c := range map[string]struct {
+		services, flags, want, unread string
+		files                         files
+	}{
+		"COMPOSE_FILE in .env": {services: app, files: files{"dev.yaml": override, ".env": "COMPOSE_PATH_SEPARATOR=,\nCOMPOSE_FILE=compose.yaml,dev.yaml"}, want: "dev"},
+		"two files":            {services: app, files: files{"dev.yaml": override}, flags: "compose.yaml dev.yaml", want: "dev"},
+		"the name":             {services: "  app: {build: ., environment: [V=$COMPOSE_PROJECT_NAME]}\nname: shop", want: "shop"},
+		"no name":              {files: files{"注文/c.yaml": "services: {app: {build: .., environment: [V=1]}}"}, flags: "注文/c.yaml", want: "1"},
+		"a link":               {services: `  app: {build: ., links: ["cache:db"], environment: ["V=redis://db"]}`, want: "redis://127.0.0.1:6001"},
+		"an active profile":    {services: profiles, files: files{".env": "COMPOSE_PROFILES=b"}, want: "redis://127.0.0.1:7002"},
+		"no active profile":    {services: profiles, want: "redis://127.0.0.1:7001"},
+		"a raw file":           {services: "  app: {build: ., env_file: [{path: raw, format: raw}]}", files: files{"raw": "V='${A}' #b\r\n#V=1\r\n"}, want: "'${A}' #b"},
+		"a large file":         {services: "  app: {build: ., env_file: large}", files: files{"large": strings.Repeat("V=1\n", 300_000)}, unread: "large: the file has more than"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			all := files{"compose.yaml": servers + c.services}
+			maps.Copy(all, c.files)
+			p := readConfined(t, all, Options{Command: []string{"./billing"}, ComposeFiles: strings.Fields(c.flags)})
+			if got := p.variables["V"]; got != c.want {
+				t.Errorf("got %q, want %q", got, c.want)
+			}
+			wantSentence(t, p.Unread, c.unread)
+		})
+	}
+}
+
+func TestNameThatAShellDrops(t *testing.T) {
+	files := map[string]string{"compose.yaml": `services: {app: {build: ., environment: ["Kafka:GroupId=billing"]}}`}
+	p := readConfined(t, files, Options{Command: []string{"./billing", "a, b"}})
+	p.Learn(nil)
+	wantSentence(t, []string{p.Scenario()}, `command: ["./billing", "a, b"]`)
 }
 
 func TestComposeService(t *testing.T) {

@@ -148,7 +148,9 @@ func (p *Project) learnFrom(s *sweep.Start, files func() []textFile) (next learn
 	if address := p.triedBroker(s, files); address != "" && next.listen == "" && len(next.tried) == len(p.learned.tried) {
 		next.listen, isNew = address, true
 	}
-	if lacksRemedy && !isNew && p.hasSkippedService {
+	// In CI, the job's DATABASE_URL may be enough for a start, but the scenario was written with the service's variables.
+	lacksVariables := p.options.NeedsVariables && p.variables == nil
+	if p.hasSkippedService && !isNew && (lacksRemedy || lacksVariables) {
 		next.needsService, isNew = true, true
 	}
 	return next, isNew

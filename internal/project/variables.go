@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/fencepostmq/fencepost/internal/dotenv"
 	"github.com/fencepostmq/fencepost/internal/sweep/spec"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
@@ -76,12 +77,17 @@ func (p *Project) envText() string {
 	var out strings.Builder
 	out.WriteString("# fencepost init overwrites this file. To change a variable, list it under env in " + FileName + ".\n")
 	for _, name := range slices.Sorted(maps.Keys(p.variables)) {
-		out.WriteString(name + `="` + inQuotes.Replace(p.variables[name]) + "\"\n")
+		out.WriteString(dotenv.Line(name, p.variables[name]))
 	}
 	return out.String()
 }
 
-var inQuotes = strings.NewReplacer(`\`, `\\`, `"`, `\"`, "\n", `\n`, "\r", `\r`)
+var shellName = text.Regexp(`^[A-Za-z_]\w*$`)
+
+// mustAvoidShell reports whether the program gets a variable that sh may drop, as dash drops Kafka:GroupId.
+func (p *Project) mustAvoidShell() bool {
+	return slices.ContainsFunc(p.settings, func(s setting) bool { return p.isInEnvFile(s) && !shellName().MatchString(s.name) })
+}
 
 // suggestFiles names the files that may have the settings which the program has lacked.
 func (p *Project) suggestFiles() {

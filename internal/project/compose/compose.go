@@ -3,31 +3,33 @@ package compose
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
-	"io"
-	"maps"
 	"net"
 	"net/netip"
 	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
+	"strings"
 
-	"github.com/compose-spec/compose-go/v2/cli"
-	"github.com/compose-spec/compose-go/v2/loader"
 	"github.com/compose-spec/compose-go/v2/types"
 	"github.com/fencepostmq/fencepost/internal/text"
-	"github.com/sirupsen/logrus"
 )
 
 // A File is a compose file with those that override it. The zero value has no services.
 type File struct {
-	Paths    []string // relative to the current directory
-	Services []*Service
+	Paths    []string   // relative to the current directory
+	Services []*Service // those of inactive profiles are last
 
-	flags []string // with which Compose finds the same files
+	flags  []string // with which Compose finds the same files
+	byHost map[string]*Service
+	byPort map[string]containerPort // by the published port
+}
+
+type containerPort struct {
+	service *Service
+	port    string
 }
 
 // A Service is one of a compose file.
@@ -38,67 +40,14 @@ type Service struct {
 	Published map[string]string // HOST:PORT on loopback, by the port in the container
 
 	hosts   []string // by which other services reach it
+	links   []string // SERVICE or SERVICE:ALIAS
 	folders []string // from which it is built, or which it mounts
 	command []string
 }
 
-// maxSize is that of a compose file, in bytes.
-const maxSize = 1 << 20
-
-// Read reads a compose file. If path is "", it takes the one that Compose would take, if there is one. envFile is "" for .env.
-func Read(ctx context.Context, path, envFile string) (f File, err error) {
-	logrus.SetOutput(io.Discard) // the library warns of each obsolete key
-	var paths, envFiles []string
-	if path != "" {
-		paths, f.flags = []string{path}, []string{"-f", path}
-	}
-	if envFile != "" {
-		envFiles, f.flags = []string{envFile}, append(f.flags, "--env-file", envFile)
-	}
-	options, err := cli.NewProjectOptions(paths, cli.WithOsEnv, cli.WithConfigFileEnv, cli.WithDefaultConfigPath, cli.WithEnvFiles(envFiles...),
-		cli.WithName("project"), cli.WithProfiles([]string{"*"}), cli.WithConsistency(false), cli.WithoutEnvironmentResolution,
-		cli.WithLoadOptions(func(o *loader.Options) { o.SkipResolveLabels = true }))
-	if err != nil || len(options.ConfigPaths) == 0 {
-		return File{}, err
-	}
-	for _, path := range options.ConfigPaths {
-		f.Paths = append(f.Paths, relative(path))
-		if _, err := text.ReadFile(relative(path), maxSize); err != nil {
-			return File{}, err
-		}
-	}
-	if f.Services, err = load(ctx, options); err != nil { // its text may quote a password
-		return File{}, fmt.Errorf("%s cannot be read; to see why, run %s", f.Paths[0], f.Command("config"))
-	}
-	return f, nil
-}
-
-func load(ctx context.Context, options *cli.ProjectOptions) (all []*Service, err error) {
-	if err := cli.WithDotEnv(options); err != nil {
-		return nil, err
-	}
-	project, err := options.LoadProject(ctx)
-	if err != nil {
-		return nil, err
-	}
-	for _, name := range slices.Sorted(maps.Keys(project.Services)) {
-		config := project.Services[name]
-		all = append(all, serviceOf(name, &config))
-		for i := range config.EnvFiles {
-			config.EnvFiles[i].Required = false // a fresh clone has none
-		}
-	}
-	if project, err = project.WithServicesEnvironmentResolved(false); err != nil {
-		return nil, err
-	}
-	for _, s := range all {
-		s.Variables = project.Services[s.Name].Environment.ToMapping()
-	}
-	return all, nil
-}
-
 func serviceOf(name string, c *types.ServiceConfig) *Service {
 	s := &Service{Name: name, Published: map[string]string{}, hosts: []string{name, c.ContainerName, c.Hostname}, command: slices.Concat(c.Entrypoint, c.Command)}
+	s.links = c.Links
 	for _, network := range c.Networks {
 		if network != nil {
 			s.hosts = append(s.hosts, network.Aliases...)
@@ -152,27 +101,47 @@ func (f File) Command(args ...string) string {
 	return text.ShellLine(slices.Concat([]string{"docker", "compose"}, f.flags, args)...)
 }
 
-// At returns the service that has a host name, or nil.
-func (f File) At(host string) *Service {
-	if host == "" || host == "localhost" { // a service may call itself localhost
-		return nil
+// add adds a service. An earlier one keeps its host names and its ports.
+func (f *File) add(s *Service) {
+	f.Services = append(f.Services, s)
+	for _, host := range s.hosts {
+		f.byHost[host] = cmp.Or(f.byHost[host], s)
 	}
+	for inner, address := range s.Published {
+		_, outer, _ := net.SplitHostPort(address)
+		f.byPort[outer] = cmp.Or(f.byPort[outer], containerPort{s, inner})
+	}
+}
+
+// UseLinksOf adds the host names that only one service knows, such as pg for its link db:pg.
+func (f File) UseLinksOf(s *Service) {
+	for _, link := range s.links {
+		if name, alias, hasAlias := strings.Cut(link, ":"); hasAlias {
+			f.byHost[alias] = f.Named(name)
+		}
+	}
+}
+
+// Named returns the service with a name, or nil.
+func (f File) Named(name string) *Service {
 	for _, s := range f.Services {
-		if slices.Contains(s.hosts, host) {
+		if s.Name == name {
 			return s
 		}
 	}
 	return nil
 }
 
+// At returns the service that has a host name, or nil.
+func (f File) At(host string) *Service {
+	if host == "" || host == "localhost" { // a service may call itself localhost
+		return nil
+	}
+	return f.byHost[host]
+}
+
 // Behind returns the service that publishes a port, and the port in its container. Without one, it returns nil and the same port.
 func (f File) Behind(port string) (service *Service, inner string) {
-	for _, s := range f.Services {
-		for inner, address := range s.Published {
-			if _, outer, _ := net.SplitHostPort(address); outer == port {
-				return s, inner
-			}
-		}
-	}
-	return nil, port
+	found := f.byPort[port]
+	return found.service, cmp.Or(found.port, port)
 }
