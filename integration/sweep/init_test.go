@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
@@ -51,6 +52,19 @@ func TestInitStartsNothing(t *testing.T) {
 		if now, _ := os.ReadFile(filepath.Join(dir, "fencepost.yaml")); len(first) == 0 || string(now) != string(first) || code != 2 {
 			t.Errorf("a second init has exit code %d, and leaves %q:\n%s", code, now, output)
 		}
+	}
+}
+
+// TestInitEndsAtSIGTERM has a .env that never ends, as the pipe of a locked password manager.
+func TestInitEndsAtSIGTERM(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	if err := syscall.Mkfifo(filepath.Join(dir, ".env"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	// The shell can open the pipe only when init reads it.
+	if output, code := inShell(t, dir, nil, "fencepost init -- true & exec 3>.env; kill $!; wait $!"); code != 130 {
+		t.Errorf("exit code %d:\n%s", code, output)
 	}
 }
 

@@ -28,9 +28,9 @@ func (p *Project) describeContainer() {
 		}
 	}
 	p.Program.Command = slices.Concat(command[:run+1], added, command[run+1:])
-	for i, s := range p.settings {
+	for i, s := range p.settings.all {
 		if s.source == inCommand && s.argument > run {
-			p.settings[i].argument += len(added)
+			p.settings.all[i].argument += len(added)
 		}
 	}
 	docker := text.ShellLine(command[:engine+1]...)

@@ -6,8 +6,10 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"unicode"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/confine"
+	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/realdata"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
@@ -20,6 +22,8 @@ type guess struct {
 	settings settings // the first has the port
 }
 
+func (g guess) id() string { return g.settings[0].name + "=" + g.settings[0].value }
+
 // withDefault matches the name of a variable and its default.
 var withDefault = text.Regexp(`(?:` +
 	`\b([A-Z][A-Z\d_]+)["'\])]*\s*(?:,|\|\||\?\?|\bor\b|[\w-]*[dD]efault:)` + // getenv("DB_PORT", 5432), env.DB_PORT || 5432, env:"DB_PORT" default:"5432"
@@ -29,21 +33,35 @@ var withDefault = text.Regexp(`(?:` +
 // maxGuesses is the number of defaults, and of addresses, that are taken from one file.
 const maxGuesses = 500
 
-// defaults returns what seem to be variables whose default has a port. DB_PORT comes with DB_HOST, DB_NAME and its login.
+// defaults returns a guess for each variable in the file whose default has a port.
 func (f textFile) defaults() (all []guess) {
-	var found Project
-	for _, m := range withDefault().FindAllStringSubmatch(f.content, maxGuesses) {
-		name := strings.ToUpper(m[1] + m[2])
-		found.settings = append(found.settings, setting{name: name, key: name, value: m[3] + m[4] + m[5], source: f.path})
-	}
-	for _, s := range found.settings.winners() {
-		first, _, _ := strings.Cut(s.value, ",")
-		if at, ok := realdata.Locate(first); ok {
-			all = append(all, guess{at.Port, settings{s}})
-		} else if prefix, isPort := strings.CutSuffix(s.name, "PORT"); isPort {
-			parts := found.partsOf(prefix)
-			all = append(all, guess{s.value, settings{s, parts.host, parts.name, parts.user, parts.password}.winners()})
+	variables := f.variablesWithDefaults()
+	inFile := Project{settings: tableOf(variables)}
+	for _, variable := range variables.winners() {
+		// A whole address, as in getenv("BROKERS", "localhost:9092,localhost:9093").
+		firstAddress, _, _ := strings.Cut(variable.value, ",")
+		if at, ok := realdata.Locate(firstAddress); ok {
+			all = append(all, guess{port: at.Port, settings: settings{variable}})
+			continue
 		}
+		// Only a port, as in getenv("DB_PORT", 5432). A copy of that database also needs DB_HOST, DB_NAME and the login.
+		if prefix, isPort := strings.CutSuffix(variable.name, "PORT"); isPort {
+			server := inFile.partsOf(prefix)
+			related := settings{variable, server.host, server.name, server.user, server.password}
+			isInFile := func(s setting) bool { return s.name != "" }
+			all = append(all, guess{port: variable.value, settings: lists.Filter(related, isInFile)})
+		}
+	}
+	return all
+}
+
+// variablesWithDefaults returns the matches of withDefault, each with its default as the value.
+func (f textFile) variablesWithDefaults() (all settings) {
+	for _, m := range withDefault().FindAllStringSubmatch(f.content, maxGuesses) {
+		variable, field := m[1], m[2]
+		doubleQuoted, singleQuoted, number := m[3], m[4], m[5]
+		name := cmp.Or(variable, strings.ToUpper(field)) // Pydantic reads the field db_port from DB_PORT
+		all = append(all, setting{name: name, key: name, value: cmp.Or(doubleQuoted, singleQuoted, number), source: f.path})
 	}
 	return all
 }
@@ -65,16 +83,17 @@ func (f textFile) mayHaveSecret() bool {
 	})
 }
 
-// namerOf returns the option or the variable that has the path of a config file, or the zero value.
-func (p *Project) namerOf(path string) setting {
-	for _, s := range p.settings.winners() {
+// findNamers finds the option or the variable that names each config file, by the file's path.
+func (p *Project) findNamers() {
+	p.namers = map[string]setting{}
+	for _, s := range p.settings.all.winners() {
+		path := filepath.Clean(s.value)
 		// A copy of the script itself would not follow a fix.
 		isScript := s.key == anArgument && !configExtension().MatchString(path)
-		if filepath.Clean(s.value) == path && !isScript {
-			return s
+		if !isScript {
+			p.namers[path] = cmp.Or(p.namers[path], s)
 		}
 	}
-	return setting{}
 }
 
 var configExtension = text.Regexp(`\.(?:ya?ml|toml|json|ini|conf|cfg|properties|xml|env)$`)
@@ -82,7 +101,7 @@ var configExtension = text.Regexp(`\.(?:ya?ml|toml|json|ini|conf|cfg|properties|
 // guessesIn returns all that a file offers. brokerPort is one at which a broker was refused, or "".
 func (p *Project) guessesIn(f textFile, brokerPort string) []guess {
 	all := f.defaults()
-	if p.namerOf(f.path).name == "" || f.mayHaveSecret() || placeholder().MatchString(f.content) {
+	if p.namers[f.path].name == "" || f.mayHaveSecret() || placeholder().MatchString(f.content) {
 		return all
 	}
 	for _, value := range withPort().FindAllString(f.content, maxGuesses) {
@@ -99,9 +118,32 @@ func (p *Project) guessesIn(f textFile, brokerPort string) []guess {
 	return all
 }
 
+// mayNameService is a quick test before guessesIn, whose patterns are slow.
+// A default in code has its host between quotes.
+func (p *Project) mayNameService(f textFile) bool {
+	if p.namers[f.path].name != "" {
+		return true // a config file needs no quotes
+	}
+	endsHost := func(r rune) bool {
+		return !unicode.IsLetter(r) && !unicode.IsDigit(r) && !strings.ContainsRune("_.-", r)
+	}
+	for line := range strings.Lines(f.content) {
+		first, last := strings.IndexAny(line, `"'`), strings.LastIndexAny(line, `"'`)
+		if first == last {
+			continue
+		}
+		for word := range strings.FieldsFuncSeq(line[first:last], endsHost) {
+			if p.compose.At(word) != nil {
+				return true
+			}
+		}
+	}
+	return false
+}
+
 // namesService reports whether a guess has a database or a broker at a host of the compose file.
 func (p *Project) namesService(g guess) bool {
-	alone := Project{settings: g.settings}
+	alone := Project{settings: tableOf(g.settings)}
 	return slices.ContainsFunc(g.settings, func(s setting) bool {
 		hosts, isData := alone.hostsIn(s)
 		return isData && p.compose.At(hosts[0]) != nil
@@ -117,7 +159,7 @@ func (p *Project) setInTemplate(s setting, value string) {
 	if p.templates[name] == "" {
 		p.templates[name] = s.template
 		p.choose("template", name, "a copy of "+s.source+" with placeholders for its addresses; look for secrets in it before you commit it")
-		p.setVariable(p.namerOf(s.source).name, "{dir}/"+name, "that template, with the addresses of each run")
+		p.setVariable(p.namers[s.source].name, "{dir}/"+name, "that template, with the addresses of each run")
 	}
 	p.templates[name] = strings.ReplaceAll(p.templates[name], cmp.Or(s.written, s.value), value)
 }

@@ -77,7 +77,7 @@ func isBoolean(value string) bool {
 func (p *Project) checkHosts() (isSafe bool) {
 	var found []string
 	isSafe = true
-	for _, s := range p.settings {
+	for _, s := range p.settings.all {
 		hosts, isData := p.hostsIn(s)
 		i := slices.IndexFunc(hosts, func(host string) bool { return !realdata.IsLocal(host) })
 		switch {

@@ -55,5 +55,5 @@ func (p *Project) needsTypeHeader() bool {
 		return strings.HasPrefix(s.value, "org.springframework.") && strings.HasSuffix(s.value, "JsonDeserializer")
 	}
 	isDefaultType := func(s setting) bool { return strings.HasSuffix(s.name, "JSON_VALUE_DEFAULT_TYPE") }
-	return slices.ContainsFunc(p.settings, isDeserializer) && !slices.ContainsFunc(p.settings, isDefaultType)
+	return slices.ContainsFunc(p.settings.all, isDeserializer) && !slices.ContainsFunc(p.settings.all, isDefaultType)
 }

@@ -39,11 +39,12 @@ type Project struct {
 	learned    learned
 	compose    compose.File
 	service    *compose.Service // of the program, or nil
-	settings   settings
+	settings   table
 	envFile    string
-	unseenHost string          // a setting with another host of which a sweep would not warn, or ""
-	isUsed     map[string]bool // the settings that a choice explains, by name
-	broker     string          // as the project has it, or ""
+	namers     map[string]setting // see findNamers
+	unseenHost string             // a setting with another host of which a sweep would not warn, or ""
+	isUsed     map[string]bool    // the settings that a choice explains, by name
+	broker     string             // as the project has it, or ""
 	databases  []copied
 	ports      int // that have a placeholder
 	opensPort  bool
@@ -90,7 +91,24 @@ func Read(ctx context.Context, o Options) (*Project, error) {
 	return readWith(ctx, o, learned{partitions: map[string]int{}})
 }
 
+// readWith returns when ctx ends, and abandons the reading. Compose's library cannot be stopped, nor can the wait for a .env that is a pipe.
 func readWith(ctx context.Context, o Options, l learned) (*Project, error) {
+	var p *Project
+	done := make(chan error, 1)
+	go func() {
+		var err error
+		p, err = newProject(ctx, o, l)
+		done <- err
+	}()
+	select {
+	case err := <-done:
+		return p, err
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
+}
+
+func newProject(ctx context.Context, o Options, l learned) (*Project, error) {
 	if _, err := os.Stat(o.EnvFile); o.EnvFile != "" && err != nil {
 		return nil, fmt.Errorf("--env-file: %w", err)
 	}
@@ -103,9 +121,10 @@ func readWith(ctx context.Context, o Options, l learned) (*Project, error) {
 		return nil, err
 	}
 	for _, g := range l.guesses {
-		p.settings = append(p.settings, g.settings...)
+		p.settings.append(g.settings...)
 	}
 	p.moveHosts()
+	p.findNamers()
 	isSafe := p.checkHosts()
 	p.findBrokers()
 	p.findDatabases()
@@ -191,7 +210,7 @@ func (p *Project) chooseCommand() {
 
 // unused returns the settings that no choice explains yet.
 func (p *Project) unused() settings {
-	return lists.Filter(p.settings.winners(), func(s setting) bool { return !p.isUsed[s.name] })
+	return lists.Filter(p.settings.all.winners(), func(s setting) bool { return !p.isUsed[s.name] })
 }
 
 var (
@@ -269,7 +288,7 @@ func (p *Project) findPorts() {
 			p.setPort(s, "")
 		}
 	}
-	if i := slices.IndexFunc(p.settings, func(s setting) bool { return s.isProperty }); i >= 0 && !p.isUsed["SERVER_PORT"] {
+	if i := slices.IndexFunc(p.settings.all, func(s setting) bool { return s.isProperty }); i >= 0 && !p.isUsed["SERVER_PORT"] {
 		p.setPort(setting{name: "SERVER_PORT"}, "") // Spring's default is 8080
 	}
 }

@@ -2,13 +2,16 @@ package project
 
 import (
 	"bytes"
+	"context"
 	"fmt"
 	"io/fs"
+	"iter"
 	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/confine"
 	"github.com/fencepostmq/fencepost/internal/sweep/lists"
@@ -27,26 +30,48 @@ const (
 
 type textFile struct{ path, content string }
 
-// textFiles returns the files that the program may have its addresses from. Those that a setting names are first, and then their neighbours.
-func (p *Project) textFiles() (all []textFile) {
+type textFiles = iter.Seq[textFile]
+
+// textFiles reads the files when they are first needed. Each loop over them ends with ctx.
+func (p *Project) textFiles(ctx context.Context) textFiles {
+	read := sync.OnceValue(func() []textFile { return p.readTextFiles(ctx) })
+	return func(yield func(textFile) bool) {
+		for _, f := range read() {
+			if ctx.Err() != nil || !yield(f) {
+				return
+			}
+		}
+	}
+}
+
+// readTextFiles returns the files that the program may have its addresses from. Those that a setting names are first, and then their neighbours.
+func (p *Project) readTextFiles(ctx context.Context) (all []textFile) {
 	var named []string
-	for _, s := range p.settings {
+	hasNamed := map[string]bool{} // by folder
+	for _, s := range p.settings.all {
 		if s.source == inEnvironment && !filepath.IsLocal(s.value) && !isBelow(s.value) {
 			continue // a file of the machine, as in SSL_CERT_FILE
 		}
 		if info, err := os.Stat(s.value); err == nil && info.Mode().IsRegular() {
 			named = append(named, filepath.Clean(s.value))
+			hasNamed[filepath.Dir(s.value)] = true
 		}
 	}
 	paths := listFiles()
 	neighbours := lists.Filter(paths, func(path string) bool {
-		return slices.ContainsFunc(named, func(other string) bool {
-			return strings.HasPrefix(path, filepath.Dir(other)+string(filepath.Separator))
-		})
+		for dir := filepath.Dir(path); dir != "."; dir = filepath.Dir(dir) {
+			if hasNamed[dir] {
+				return true
+			}
+		}
+		return false
 	})
 	isSeen, total := map[string]bool{}, 0
 	for _, path := range slices.Concat(named, neighbours, paths) {
-		if isSeen[path] || total > maxSearchedTotal || slices.Contains(p.compose.Paths, path) {
+		if total > maxSearchedTotal || ctx.Err() != nil {
+			break
+		}
+		if isSeen[path] || slices.Contains(p.compose.Paths, path) {
 			continue
 		}
 		isSeen[path] = true
@@ -94,10 +119,13 @@ func isForeign(folder string) bool {
 
 // placesOf returns FILE:LINE of the lines that match a pattern, or "". It shows no content, which may have a password.
 // Each match has some literal text, which is quicker to find.
-func placesOf(files []textFile, literal, pattern string) string {
+func placesOf(files textFiles, literal, pattern string) string {
 	var places []string
 	compiled := regexp.MustCompile(pattern)
-	for _, f := range files {
+	for f := range files {
+		if !strings.Contains(f.content, literal) {
+			continue
+		}
 		for i, line := range strings.Split(f.content, "\n") {
 			if strings.Contains(line, literal) && compiled.MatchString(line) {
 				places = append(places, fmt.Sprint(f.path, ":", i+1))
@@ -108,12 +136,12 @@ func placesOf(files []textFile, literal, pattern string) string {
 }
 
 // placesOfPort finds a port after a host, or in a line that speaks of a port. An amount of 5432 is neither.
-func placesOfPort(files []textFile, port string) string {
+func placesOfPort(files textFiles, port string) string {
 	return placesOf(files, port, `(?i)(?:[\w\]}]:|port.*\b|localhost.*\b|127\.0\.0\.1.*\b)`+port+`\b`)
 }
 
 // pointAt says where the project has the port of a refused server.
-func (p *Project) pointAt(r confine.Refusal, files []textFile) {
+func (p *Project) pointAt(r confine.Refusal, files textFiles) {
 	if places := placesOfPort(files, portOf(r)); places != "" {
 		p.askToReplace(fmt.Sprintf("replace the address %s, whose port is in %s", r.To, places))
 	} else {
@@ -122,14 +150,14 @@ func (p *Project) pointAt(r confine.Refusal, files []textFile) {
 }
 
 // pointAtUnseen names the addresses that no refusal can show.
-func (p *Project) pointAtUnseen(files func() []textFile) {
+func (p *Project) pointAtUnseen(files textFiles) {
 	// The look-up of kafka:9092 fails before any connection.
 	for _, service := range p.compose.Services {
 		host := regexp.QuoteMeta(service.Name)
 		if !regexp.MustCompile(`\b` + host + `\b`).MatchString(strings.Join(p.Obstacles, " ")) {
 			continue
 		}
-		if places := placesOf(files(), service.Name, `(?:^|[^\w.-])`+host+`:\d{4}|(?i:host)\W+`+host+`(?:$|[^\w.-])`); places != "" {
+		if places := placesOf(files, service.Name, `(?:^|[^\w.-])`+host+`:\d{4}|(?i:host)\W+`+host+`(?:$|[^\w.-])`); places != "" {
 			p.askToReplace("if the program has not found the host " + service.Name + ", which only containers know, replace it in " + places)
 		}
 	}
@@ -138,7 +166,7 @@ func (p *Project) pointAtUnseen(files func() []textFile) {
 	}
 	// A pool may connect only for the first record.
 	for _, port := range []string{"5432", "3306", "6379"} {
-		if places := placesOfPort(files(), port); places != "" {
+		if places := placesOfPort(files, port); places != "" {
 			at, _ := realdata.Locate("localhost:" + port)
 			p.askToReplace("if the program uses " + at.Product + " once it gets a record, replace its address, whose port is in " + places)
 		}

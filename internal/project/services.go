@@ -59,7 +59,7 @@ func (p *Project) hasSettingsForHost() bool {
 	if info, err := os.Stat(p.envFile); err == nil && info.Mode().IsRegular() { // a pipe can be read only once
 		_ = alone.readFile(p.envFile, false, dotenv.Read) // readSettings returns that error
 	}
-	return slices.ContainsFunc(alone.settings, func(s setting) bool {
+	return slices.ContainsFunc(alone.settings.all, func(s setting) bool {
 		hosts, isData := alone.hostsIn(s)
 		return isData && realdata.IsLocal(hosts[0])
 	})
@@ -78,31 +78,58 @@ func (p *Project) serviceSource() string {
 	return "the service " + p.service.Name + " of " + p.compose.Paths[0]
 }
 
-// moveHosts replaces each host of the compose file in the settings. A broker stays, because the run's broker replaces it.
+// moveHosts points the settings at the ports that the compose file publishes, because the program runs outside its network.
+// For example, with ports: ["6000:5432"], postgres://db/shop becomes postgres://127.0.0.1:6000/shop.
 func (p *Project) moveHosts() {
-	moved := slices.Clone(p.settings)
-	for i, s := range p.settings {
-		hosts, _ := p.hostsIn(s)
-		if host, _, err := net.SplitHostPort(s.value); err == nil && hosts == nil { // CACHE=cache:11211
-			hosts = []string{host}
-		}
-		if len(hosts) != 1 || p.compose.At(hosts[0]) == nil || p.isBroker(s) {
+	// The settings change only at the end, because two hosts may share one DB_PORT.
+	replacements := map[setting]setting{}
+	var addedPorts settings
+	for _, s := range p.settings.all {
+		oldHost := p.onlyHostIn(s)
+		service := p.compose.At(oldHost)
+		if service == nil {
 			continue
 		}
-		service, portSetting := p.compose.At(hosts[0]), p.portBeside(s)
-		host, port, err := net.SplitHostPort(service.Published[cmp.Or(portSetting.value, portIn(s, service))])
-		if err != nil {
-			continue // checkHosts names it
+		if p.isBroker(s) {
+			continue // the run's broker replaces it
 		}
-		moved[i] = s.movedTo(withAddress(s.value, hosts[0], host, port), service.Name)
-		if j := slices.Index(p.settings, portSetting); j >= 0 {
-			moved[j] = portSetting.movedTo(port, service.Name)
-		} else if m := hostName().FindStringSubmatch(s.name); m != nil && s.value == hosts[0] {
+		portSetting := p.portBeside(s)
+		containerPort := cmp.Or(portSetting.value, portIn(s, service))
+		published, isPublished := service.Published[containerPort]
+		if !isPublished {
+			continue // checkHosts tells the user
+		}
+		host, port, _ := net.SplitHostPort(published)
+		replacements[s] = s.movedTo(withAddress(s.value, oldHost, host, port), service.Name)
+
+		if portSetting.name != "" { // DB_HOST=db with DB_PORT=5432
+			replacements[portSetting] = portSetting.movedTo(port, service.Name)
+			continue
+		}
+		if m := hostName().FindStringSubmatch(s.name); m != nil && s.value == oldHost { // DB_HOST=db alone needs a new DB_PORT
 			name := m[1] + "PORT"
-			moved = append(moved, setting{name: name, key: name, value: port, source: p.compose.Paths[0], service: service.Name})
+			addedPorts = append(addedPorts, setting{name: name, key: name, value: port, source: p.compose.Paths[0], service: service.Name})
 		}
 	}
-	p.settings = moved
+	for i, s := range p.settings.all {
+		if moved, ok := replacements[s]; ok {
+			p.settings.all[i] = moved
+		}
+	}
+	p.settings.append(addedPorts...)
+}
+
+// onlyHostIn returns the host that a setting names, or "" if it names none or several.
+func (p *Project) onlyHostIn(s setting) string {
+	hosts, _ := p.hostsIn(s)
+	switch len(hosts) {
+	case 0: // hostsIn cannot tell CACHE=cache:11211 from an image with its tag
+		host, _, _ := net.SplitHostPort(s.value)
+		return host
+	case 1:
+		return hosts[0]
+	}
+	return ""
 }
 
 func (s setting) movedTo(value, service string) setting {

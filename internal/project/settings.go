@@ -41,14 +41,45 @@ func (s setting) String() string { return s.key + " in " + s.source }
 // settings has those that win first.
 type settings []setting
 
+// A table has settings, and finds them by their names. The zero value is empty.
+type table struct {
+	all    settings
+	byName map[string][]int // indexes of all, by the name in upper case
+}
+
+func tableOf(all settings) (t table) {
+	t.append(all...)
+	return t
+}
+
+// append adds settings that lose against the earlier ones.
+func (t *table) append(more ...setting) {
+	if t.byName == nil {
+		t.byName = map[string][]int{}
+	}
+	for _, s := range more {
+		name := strings.ToUpper(s.name)
+		t.byName[name] = append(t.byName[name], len(t.all))
+		t.all = append(t.all, s)
+	}
+}
+
 // get returns the setting that wins among some names, or the zero value. Another case counts last, because Pydantic and .NET ignore it.
-func (all settings) get(names ...string) setting {
+func (t *table) get(names ...string) setting {
 	for _, name := range names {
-		if i := slices.IndexFunc(all, func(s setting) bool { return s.name == name && s.value != "" }); i >= 0 {
-			return all[i]
+		var otherCase setting
+		for _, i := range t.byName[strings.ToUpper(name)] {
+			s := t.all[i]
+			if s.value == "" {
+				continue
+			}
+			if s.name == name {
+				return s
+			}
+			otherCase = cmp.Or(otherCase, s)
 		}
-		if i := slices.IndexFunc(all, func(s setting) bool { return strings.EqualFold(s.name, name) && s.value != "" }); i >= 0 {
-			return all[i]
+		if otherCase.value != "" {
+			return otherCase
 		}
 	}
 	return setting{}
@@ -65,13 +96,13 @@ func (all settings) winners() (visible settings) {
 	return visible
 }
 
-func (all *settings) add(values map[string]string, source string, isProperty bool) {
+func (t *table) add(values map[string]string, source string, isProperty bool) {
 	for _, key := range slices.Sorted(maps.Keys(values)) {
 		s := setting{name: key, key: key, value: strings.TrimSpace(values[key]), source: source, isProperty: isProperty}
 		if isProperty {
 			s.name = variableOf(key)
 		}
-		*all = append(*all, s)
+		t.append(s)
 	}
 }
 
@@ -79,7 +110,7 @@ func (all *settings) add(values map[string]string, source string, isProperty boo
 var option = text.Regexp(`^((?:-D|--?)([A-Za-z][\w.-]*)|([A-Za-z_]\w*)=)(?:=?(.+))?$`)
 
 // addArguments adds the words of a command, also those in the line of a shell.
-func (all *settings) addArguments(command []string) {
+func (t *table) addArguments(command []string) {
 	var flag []string // that awaits its value
 	for i, arg := range command {
 		words := strings.Fields(arg)
@@ -87,7 +118,7 @@ func (all *settings) addArguments(command []string) {
 			words = []string{arg}
 		}
 		for _, word := range words {
-			s := setting{name: fmt.Sprint("ARGUMENT_", len(*all)), key: anArgument, value: word, source: inCommand, argument: i}
+			s := setting{name: fmt.Sprint("ARGUMENT_", len(t.all)), key: anArgument, value: word, source: inCommand, argument: i}
 			if m := option().FindStringSubmatch(word); m != nil && !strings.Contains(word, " ") {
 				flag, s.value = m, m[4]
 			}
@@ -98,13 +129,13 @@ func (all *settings) addArguments(command []string) {
 			if flag != nil {
 				s.name, s.key, flag = variableOf(flag[2]+flag[3]), strings.TrimSuffix(flag[1], "="), nil
 			}
-			*all = append(*all, s)
+			t.append(s)
 		}
 	}
 }
 
 // settingsOfShell returns those of the command and of the environment.
-func settingsOfShell(command []string) (all settings) {
+func settingsOfShell(command []string) (all table) {
 	all.addArguments(command)
 	environment := map[string]string{}
 	for _, entry := range os.Environ() {

@@ -20,17 +20,17 @@ import (
 var springFolders = []string{"config", ".", "src/main/resources/config", "src/main/resources"}
 
 func (p *Project) readSpring() error {
-	variables := len(p.settings)
+	variables := len(p.settings.all)
 	if err := p.readProfiles(nil); err != nil { // these files may name the profiles
 		return err
 	}
 	active := cmp.Or(p.settings.expand(p.settings.get("SPRING_PROFILES_ACTIVE", "SPRING_PROFILES_DEFAULT", "QUARKUS_PROFILE")), defaultProfile)
 	profiles := profileName().FindAllString(p.settings.get("SPRING_PROFILES_INCLUDE").value+","+active, maxProfiles)
-	p.settings = p.settings[:variables]
+	p.settings = tableOf(p.settings.all[:variables])
 	err := p.readProfiles(profiles)
-	for i, s := range p.settings {
+	for i, s := range p.settings.all {
 		if s.isProperty {
-			p.settings[i].value = p.settings.expand(s)
+			p.settings.all[i].value = p.settings.expand(s)
 		}
 		group, isGroup := strings.CutPrefix(s.key, "spring.profiles.group.")
 		if s.name == "SPRING_CONFIG_IMPORT" || isGroup && slices.Contains(profiles, group) {
@@ -72,12 +72,12 @@ var (
 func variableOf(key string) string { return strings.ToUpper(asVariable.Replace(key)) }
 
 // expand replaces Spring's ${NAME} and ${NAME:DEFAULT}, the innermost first.
-func (all settings) expand(s setting) string {
+func (t *table) expand(s setting) string {
 	value := s.value
 	for depth := maxDepth; depth > 0 && len(value) <= maxValue; depth-- {
 		value = reference().ReplaceAllStringFunc(value, func(found string) string {
 			m := reference().FindStringSubmatch(found)
-			other := all.get(m[1], variableOf(m[1]))
+			other := t.get(m[1], variableOf(m[1]))
 			if other.isProperty && strings.Contains(other.value, found) { // db.url=${DB_URL:DEFAULT} means the variable, and not itself
 				return m[2]
 			}

@@ -10,7 +10,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"sync"
 
 	"github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/confine"
@@ -36,12 +35,12 @@ type learned struct {
 	partitions   map[string]int // of the topics that the program creates
 	listen       string
 	guesses      []guess
-	tried        []string // each guess so far, by its first name and value
+	tried        []string // the id of each guess so far
 }
 
 // Describe starts the program of a project that was just read, and returns the project with what that has shown.
 func Describe(ctx context.Context, p *Project, start Starter) (*Project, error) {
-	files := sync.OnceValue(p.textFiles)
+	files := p.textFiles(ctx)
 	for n := 1; ; n++ {
 		s := p.try(start)
 		if ctx.Err() != nil {
@@ -50,7 +49,7 @@ func Describe(ctx context.Context, p *Project, start Starter) (*Project, error) 
 		next, isNew := p.learnFrom(s, files)
 		if !isNew || n == maxStarts {
 			p.conclude(s, files)
-			return p, nil
+			return p, ctx.Err()
 		}
 		var err error
 		if p, err = readWith(ctx, p.options, next); err != nil {
@@ -125,22 +124,28 @@ func failuresOf(s *sweep.Start, err error) []string {
 }
 
 // learnFrom returns what the next start should have, and reports whether that is anything new. s may be nil.
-func (p *Project) learnFrom(s *sweep.Start, files func() []textFile) (next learned, isNew bool) {
+func (p *Project) learnFrom(s *sweep.Start, files textFiles) (next learned, isNew bool) {
 	next = p.learned
 	// KafkaJS exits at an unknown topic, and another client takes minutes to notice a new one.
 	if s != nil && len(s.Asks) > len(next.topics) && (s.HasExited || len(s.Reads) == 0) {
 		next.topics, isNew = s.Asks, true
 	}
 	for _, r := range p.needed {
-		r.IsBroker = p.seemsBroker(r, files())
-		isNew = p.guessFor(r, files(), &next) || isNew
+		r.IsBroker = p.seemsBroker(r, files)
+		isNew = p.guessFor(r, files, &next) || isNew
 	}
 	lacksRemedy := s != nil && p.Obstacles != nil && !isNew
 	// A host of the compose file has no address here, so the program fails before any connection.
 	if lacksRemedy && p.Program.Confine && p.compose.Services != nil {
-		for _, f := range files() {
+		for f := range files {
+			if !p.mayNameService(f) {
+				continue
+			}
 			for _, g := range lists.Filter(p.guessesIn(f, ""), p.namesService) {
-				isNew = p.adopt(g, &next) || isNew
+				if p.isWorthTrying(g, &next) {
+					next.addGuess(g)
+					isNew = true
+				}
 			}
 		}
 	}
@@ -156,52 +161,73 @@ func (p *Project) learnFrom(s *sweep.Start, files func() []textFile) (next learn
 	return next, isNew
 }
 
-// guessFor replaces the guess for a port that was refused all the same. It reports whether the guesses have changed.
-func (p *Project) guessFor(r confine.Refusal, files []textFile, next *learned) bool {
+// guessFor looks in the files for a setting that leads the program away from a refused server. It reports whether next has changed.
+//
+// For example, the program was refused port 5432, and app.py has getenv("DB_PORT", 5432). Then the next start sets DB_PORT.
+func (p *Project) guessFor(r confine.Refusal, files textFiles, next *learned) bool {
 	if !r.To.Address.Addr().IsLoopback() {
-		return false
+		return false // another host may be production, and gets no copy
 	}
-	port, brokerPort := portOf(r), ""
+	// With ports: ["6000:5432"] in the compose file, the code may have either number.
+	port := portOf(r)
+	_, containerPort := p.compose.Behind(port)
+
+	// An earlier guess for this server was wrong, because the program has connected to it again.
+	hasDropped := next.dropGuesses(port, containerPort)
+
+	brokerPort := ""
 	if r.IsBroker {
 		brokerPort = port
 	}
-	_, inner := p.compose.Behind(port)
-	isFor := func(g guess) bool { return g.port == port || g.port == inner }
-	hadGuess := slices.ContainsFunc(next.guesses, isFor)
-	next.guesses = slices.DeleteFunc(slices.Clone(next.guesses), isFor)
-	for _, f := range files {
-		if !strings.Contains(f.content, port) && !strings.Contains(f.content, inner) {
-			continue
+	for f := range files {
+		if !strings.Contains(f.content, port) && !strings.Contains(f.content, containerPort) {
+			continue // guessesIn is slow
 		}
-		for _, g := range lists.Filter(p.guessesIn(f, brokerPort), isFor) {
-			if p.adopt(g, next) {
+		for _, g := range p.guessesIn(f, brokerPort) {
+			if g.port != port && g.port != containerPort {
+				continue
+			}
+			if p.isWorthTrying(g, next) {
+				next.addGuess(g)
 				return true
 			}
 		}
 	}
-	return hadGuess
+	return hasDropped
 }
 
-// adopt adds a guess, unless it was tried, its port has one, or the project sets all its variables.
-func (p *Project) adopt(g guess, next *learned) bool {
-	id := g.settings[0].name + "=" + g.settings[0].value
-	if slices.Contains(next.tried, id) || slices.ContainsFunc(next.guesses, func(other guess) bool { return other.port == g.port }) {
+// isWorthTrying reports whether a guess can show something new in the next start.
+func (p *Project) isWorthTrying(g guess, next *learned) bool {
+	if slices.Contains(next.tried, g.id()) {
 		return false
 	}
-	if lists.Every(g.settings, func(s setting) bool { return p.isPassedOn(p.settings.get(s.name)) }) {
-		return false
+	if slices.ContainsFunc(next.guesses, func(other guess) bool { return other.port == g.port }) {
+		return false // one start cannot tell two guesses for a port apart
 	}
-	next.guesses, next.tried = append(next.guesses, g), append(next.tried, id)
-	return true
+	// The program does not use a default if the project sets that variable.
+	isSet := func(s setting) bool { return p.isPassedOn(p.settings.get(s.name)) }
+	return !lists.Every(g.settings, isSet)
+}
+
+func (l *learned) addGuess(g guess) {
+	l.guesses = append(l.guesses, g)
+	l.tried = append(l.tried, g.id())
+}
+
+// dropGuesses removes the guesses for some ports, and reports whether there were any.
+func (l *learned) dropGuesses(ports ...string) bool {
+	before := len(l.guesses)
+	l.guesses = lists.Filter(l.guesses, func(g guess) bool { return !slices.Contains(ports, g.port) })
+	return len(l.guesses) < before
 }
 
 // triedBroker returns the free address of this machine at which a program has looked for Kafka, or "".
-func (p *Project) triedBroker(s *sweep.Start, files func() []textFile) string {
+func (p *Project) triedBroker(s *sweep.Start, files textFiles) string {
 	if s != nil && s.HasConnected {
 		return ""
 	}
 	for _, r := range p.needed {
-		if r.IsFree && p.seemsBroker(r, files()) {
+		if r.IsFree && p.seemsBroker(r, files) {
 			return "127.0.0.1:" + portOf(r)
 		}
 	}
@@ -215,7 +241,7 @@ func (p *Project) triedBroker(s *sweep.Start, files func() []textFile) string {
 }
 
 // seemsBroker reports whether a refused server is Kafka. If nothing listens there, only the settings and the files can show that.
-func (p *Project) seemsBroker(r confine.Refusal, files []textFile) bool {
+func (p *Project) seemsBroker(r confine.Refusal, files textFiles) bool {
 	if r.IsBroker || !r.IsFree || r.Database != "" {
 		return r.IsBroker
 	}
@@ -227,12 +253,12 @@ func (p *Project) seemsBroker(r confine.Refusal, files []textFile) bool {
 }
 
 // conclude completes the project after its last start.
-func (p *Project) conclude(s *sweep.Start, files func() []textFile) {
+func (p *Project) conclude(s *sweep.Start, files textFiles) {
 	for _, r := range p.needed {
 		if r.Database == "" && !r.IsBroker && p.listsServer(r.To.String()) {
 			p.Missing = append(p.Missing, fmt.Sprintf("if each run may write to %s, remove the # before may-connect and before that address", r.To))
 		} else if r.To.Address.IsValid() {
-			p.pointAt(r, files())
+			p.pointAt(r, files)
 		}
 	}
 	if p.Obstacles == nil {

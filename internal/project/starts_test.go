@@ -1,6 +1,7 @@
 package project
 
 import (
+	"context"
 	"errors"
 	"net/netip"
 	"slices"
@@ -156,5 +157,19 @@ func TestPartitions(t *testing.T) {
 	}
 	for _, want := range []string{"\n  - orders:3 ", "\n  - paid:6 ", "\n  - audit "} {
 		wantSentence(t, []string{p.Scenario()}, want)
+	}
+}
+
+func TestSearchEndsWithItsContext(t *testing.T) {
+	p := readConfined(t, map[string]string{"a.py": "", "b.py": ""}, Options{Command: []string{"./billing"}})
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	var seen []string
+	for f := range p.textFiles(ctx) {
+		seen = append(seen, f.path)
+		cancel()
+	}
+	if !slices.Equal(seen, []string{"a.py"}) {
+		t.Errorf("got %q", seen)
 	}
 }

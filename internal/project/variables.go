@@ -32,7 +32,7 @@ func (p *Project) isInEnvFile(s setting) bool {
 func (p *Project) chooseEnvFile(isSafe bool) {
 	file, why := p.envFile, "the program gets these variables, so their secrets stay out of this file"
 	values, own := map[string]string{}, map[string]string{}
-	for _, s := range slices.Backward(p.settings) {
+	for _, s := range slices.Backward(p.settings.all) {
 		if p.isInEnvFile(s) {
 			values[s.name] = s.value
 		}
@@ -86,7 +86,7 @@ var shellName = text.Regexp(`^[A-Za-z_]\w*$`)
 
 // mustAvoidShell reports whether the program gets a variable that sh may drop, as dash drops Kafka:GroupId.
 func (p *Project) mustAvoidShell() bool {
-	return slices.ContainsFunc(p.settings, func(s setting) bool { return p.isInEnvFile(s) && !shellName().MatchString(s.name) })
+	return slices.ContainsFunc(p.settings.all, func(s setting) bool { return p.isInEnvFile(s) && !shellName().MatchString(s.name) })
 }
 
 // suggestFiles names the files that may have the settings which the program has lacked.

@@ -144,8 +144,9 @@ func (v *Variables) Env(instance int) (env []string) {
 		env = append(env, v.Expand(entry, instance))
 	}
 	env = withSpring(env, v.kafka.bootstrap(instance))
+	ofRun := env // the file may have thousands of variables, and has each only once
 	for _, entry := range v.config.FileEnv {
-		if name, _, _ := strings.Cut(entry, "="); !sets(env, name) {
+		if name, _, _ := strings.Cut(entry, "="); !sets(ofRun, name) {
 			env = append(env, entry)
 		}
 	}
