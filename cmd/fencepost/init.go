@@ -178,7 +178,7 @@ func checkScenario(ctx context.Context, out *initOutput, p *project.Project) err
 		heading, result = "The program was not started", "NOT READY: the program was not started."
 	}
 	if failures == nil {
-		failures, result = p.Check(startOnce(ctx, out, p.WithPartitions(p.Inputs...), func(f *sweepFlags) { f.scenario = project.FileName }))
+		failures, result = p.Check(startOnce(ctx, out, p.UndeclaredInputs(), func(f *sweepFlags) { f.scenario = project.FileName }))
 	}
 	if ctx.Err() != nil {
 		return ctx.Err()

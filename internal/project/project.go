@@ -336,7 +336,7 @@ func (p *Project) Learn(start *sweep.Start) {
 			continue
 		}
 		if p.learned.partitions[topic] > 1 {
-			p.choose("topics", p.WithPartitions(topic)[0], "the program creates this topic with so many partitions")
+			p.choose("topics", p.withPartitions(topic)[0], "the program creates this topic with so many partitions")
 		} else if !isInput {
 			p.choose("topics", topic, "the program asks for this topic at its start")
 		}
@@ -345,8 +345,8 @@ func (p *Project) Learn(start *sweep.Start) {
 	p.suggestInput()
 }
 
-// WithPartitions returns topics as --topic takes them: orders:3 if the program creates orders with three partitions.
-func (p *Project) WithPartitions(topics ...string) (all []string) {
+// withPartitions returns topics as --topic takes them: orders:3 if the program creates orders with three partitions.
+func (p *Project) withPartitions(topics ...string) (all []string) {
 	for _, topic := range topics {
 		if n := p.learned.partitions[topic]; n > 1 {
 			topic += ":" + strconv.Itoa(n)
@@ -354,6 +354,11 @@ func (p *Project) WithPartitions(topics ...string) (all []string) {
 		all = append(all, topic)
 	}
 	return all
+}
+
+// UndeclaredInputs returns the input topics that the scenario does not list under topics. A start without input has to create them.
+func (p *Project) UndeclaredInputs() []string {
+	return lists.Filter(p.Inputs, func(topic string) bool { return p.learned.partitions[topic] < 2 })
 }
 
 // learnPorts finds the settings of the ports at which the program has listened.

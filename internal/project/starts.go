@@ -101,7 +101,7 @@ func (p *Project) startWithFiles(start Starter) (*sweep.Start, error) {
 	for name := range p.templates {
 		program.Templates = append(program.Templates, filepath.Join(dir, name))
 	}
-	return start(program, p.WithPartitions(p.learned.topics...))
+	return start(program, p.withPartitions(p.learned.topics...))
 }
 
 // failuresOf returns why a program has not come to its input, each a sentence.

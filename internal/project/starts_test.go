@@ -152,7 +152,7 @@ func TestPartitions(t *testing.T) {
 		}
 		return &sweep.Start{HasConnected: true, Reads: []string{"orders"}}, nil
 	})
-	if err != nil || strings.Contains(p.Scenario(), "orders:2") {
+	if err != nil || strings.Contains(p.Scenario(), "orders:2") || len(p.UndeclaredInputs()) > 0 {
 		t.Fatalf("got %+v and %v", p, err)
 	}
 	for _, want := range []string{"\n  - orders:3 ", "\n  - paid:6 ", "\n  - audit "} {
