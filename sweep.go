@@ -33,32 +33,68 @@ const DefaultSweepDelay = ended.DefaultDelay
 // Sweep runs a test with every kind of fault. It first runs the test without faults and counts
 // the requests. Then it runs the test once for each cell of SweepCells, one at a time, as a subtest with its own
 // broker. A subtest fails if a record was not written exactly once, or if a topic has a different
-// number of records than without faults.
+// number of records than without faults. The test fails if the options leave no cell.
+//
+// [github.com/fencepostmq/fencepost/virtual.Sweep] is faster and has more cells, also in real time.
 func Sweep[T SweepT[T]](t T, test func(t T, b *Broker), options ...SweepOption) {
 	t.Helper()
 	c := sweepConfig{Delay: DefaultSweepDelay}
 	for _, o := range options {
 		o(&c)
 	}
-	var w Workload
-	if !t.Run("no faults", func(t T) { w = runWithoutFaults(t, &c, test) }) {
+	w, ok := learnWorkload(t, &c, test)
+	if !ok {
 		t.Errorf("fencepost: the test fails without faults, so Sweep did not try any")
 		return
 	}
-	cells := SweepCells(w, c.Delay)
+	if w == nil {
+		t.Logf("fencepost: the test was skipped, so Sweep did not try any fault")
+		return
+	}
+	all := SweepCells(*w, c.Delay)
 	if c.All {
-		cells = append(cells, ended.LenientCells(w)...)
+		all = append(all, ended.LenientCells(*w)...)
+	}
+	cells, notes := c.Select(all)
+	for _, note := range notes {
+		t.Logf("fencepost: %s", note)
+	}
+	if len(all) == 0 {
+		t.Errorf("fencepost: the test sends no request that a cell could hit; for the commits of a consumer, add SweepAll")
+	} else if len(cells) == 0 {
+		t.Errorf("fencepost: %s", ended.NoCell)
 	}
 	for _, at := range cells {
-		if c.Includes(at) {
-			t.Run(at.Name(), func(t T) { runCell(t, &c, w, at, test) })
-		}
+		t.Run(at.Name(), func(t T) { runCell(t, &c, *w, at, test) })
 	}
+}
+
+// learnWorkload runs the test without faults, and reports whether it has passed. The workload is nil if the test has skipped itself.
+func learnWorkload[T SweepT[T]](t T, c *sweepConfig, test func(t T, b *Broker)) (_ *Workload, ok bool) {
+	var w *Workload
+	var began, returned int
+	run := func(t T) {
+		began++
+		defer func() { returned++ }()
+		w = new(runWithoutFaults(t, c, test).Workload())
+	}
+	ok = t.Run("no faults", run)
+	if began > returned { // it has called t.Parallel, and goes on only after its parent has returned. So it gets another parent.
+		ok = t.Run("no faults", func(t T) { t.Run("parallel", run) })
+	}
+	if returned > 0 {
+		return w, ok
+	}
+	// go test -run selects only some cells, and they need this run, too.
+	failedBefore := t.Failed()
+	b := runWithoutFaults(t, c, test)
+	defer b.Close() // a cell may need its port
+	return new(b.Workload()), failedBefore || !t.Failed()
 }
 
 // runWithoutFaults runs the test and counts its requests. It does not use RunT, because a rule of the options may need
 // the fault of a cell to fire.
-func runWithoutFaults[T SweepT[T]](t T, c *sweepConfig, test func(t T, b *Broker)) Workload {
+func runWithoutFaults[T SweepT[T]](t T, c *sweepConfig, test func(t T, b *Broker)) *Broker {
 	b, err := Run(append([]Option{CountWorkload()}, c.Broker...)...)
 	if err != nil {
 		t.Fatalf("fencepost: %v", err)
@@ -73,7 +109,7 @@ func runWithoutFaults[T SweepT[T]](t T, c *sweepConfig, test func(t T, b *Broker
 	})
 	test(t, b)
 	b.Check(t)
-	return b.Workload()
+	return b
 }
 
 func runCell[T SweepT[T]](t T, c *sweepConfig, w Workload, at Cell, test func(t T, b *Broker)) {

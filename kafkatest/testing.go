@@ -25,10 +25,10 @@ func RunT(t TB, options ...Option) *Broker {
 	t.Helper()
 	b, err := Run(options...)
 	if err != nil {
-		t.Fatalf("fencepost: %v", err)
+		t.Fatalf("fencepost: %s", verdict.SentenceInGo(err.Error(), "kafkatest"))
 	}
 	if warning := b.server.Config.Warning(); warning != "" {
-		t.Logf("fencepost: %s", warning)
+		t.Logf("fencepost: %s", verdict.SentenceInGo(warning, b.server.Config.Package))
 	}
 	t.Cleanup(func() {
 		t.Helper()
@@ -76,10 +76,10 @@ func (b *Broker) check(t TB, expect verdict.Promise, topics []string) {
 		t.Errorf("nothing was produced (seed %d)", b.server.Config.Seed)
 	}
 	if len(v.Topics) > 0 && v.State.Passed() && !v.Stored() && !verdict.OnlyConsumed(&v) {
-		t.Errorf("%s (seed %d)", verdict.NothingStored, b.server.Config.Seed)
+		t.Errorf("%s (seed %d)", verdict.SentenceInGo(verdict.NothingStored, b.server.Config.Package), b.server.Config.Seed)
 	}
 	produced := map[string]bool{}
-	for _, topic := range v.Topics {
+	for _, topic := range verdict.InGo(v, b.server.Config.Package).Topics {
 		produced[topic.Name] = true
 		if topic.State == AtLeastOnce || topic.State == ExactlyOnce && len(topic.Doubts) > 0 {
 			t.Logf("%s", strings.TrimSuffix(topic.String(), "\n"))

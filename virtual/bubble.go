@@ -2,6 +2,7 @@ package virtual
 
 import (
 	"fmt"
+	"runtime"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -9,14 +10,16 @@ import (
 	"time"
 )
 
-// inBubble calls f in virtual time, and reports whether goroutines were left behind. If f takes more real time than limit, it returns an
+// inBubble calls f in virtual time, and returns the goroutines that were left behind. If f takes more real time than limit, it returns an
 // error and abandons f, because nothing outside a bubble can stop it.
-func inBubble(t *testing.T, limit time.Duration, f func()) (leaked bool, err error) {
-	ended := make(chan any, 1)
+func inBubble(t *testing.T, limit time.Duration, f func()) (left goroutines, err error) {
+	defer emptyPools()
+	bubble, ended := make(chan string, 1), make(chan any, 1)
 	var abandoned atomic.Bool
 	go func() {
 		defer func() { ended <- recover() }()
 		synctest.Test(t, func(*testing.T) {
+			bubble <- ownBubble()
 			f()
 			if abandoned.Load() {
 				select {} // a return would report to t, which may have ended
@@ -26,17 +29,21 @@ func inBubble(t *testing.T, limit time.Duration, f func()) (leaked bool, err err
 	select {
 	case panicked := <-ended:
 		if panicked == nil {
-			return false, nil
+			return nil, nil
 		}
 		if strings.HasPrefix(fmt.Sprint(panicked), "deadlock:") { // synctest does not export the type
-			return true, nil
+			return goroutinesOf(<-bubble), nil
 		}
-		return false, fmt.Errorf("virtual time did not start: %v", panicked)
+		return nil, fmt.Errorf("virtual time did not start: %v", panicked)
 	case <-time.After(limit):
 		abandoned.Store(true)
-		return false, fmt.Errorf(`the function did not return within %s of real time. Virtual time passes only while all goroutines wait for timers or channels
-  if it retries for ever without a pause: return an error that no retry cures, and stop when the context ends
-  if it waits for a mutex, as franz-go can with several brokers: run go test -tags synctests
-  if it uses the network: connect with b.Dial, or use fencepost.Sweep`, limit)
+		return nil, fmt.Errorf("the run did not end within %s of real time\n%s", limit, goroutinesOf(<-bubble).whyTimeStops())
 	}
+}
+
+// emptyPools empties each sync.Pool of the process, which takes two collections. sarama keeps channels in one. A channel that leaves
+// its bubble crashes the process, and a channel from outside stops the time.
+func emptyPools() {
+	runtime.GC()
+	runtime.GC()
 }

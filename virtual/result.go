@@ -13,8 +13,8 @@ import (
 )
 
 const (
-	adviceOnDial = "give each client b.Dial, as in kgo.Dialer(b.Dial), because the broker has no port"
-	notClosed    = "goroutines were left behind, probably those of a client that was never closed: call defer client.Close() in the function"
+	adviceOnDial = "the broker has no port, so give each client b.Dial as its dialer, see fencepost docs go-test#other-clients. If yours takes none, " + useRealTime
+	leftBehind   = "goroutines were left behind:\n"
 
 	adviceOnHang    = "return an error that no retry cures, and give each request a timeout. If a call of the client never returns, look for a later version of it"
 	adviceOnKeeping = `if the function keeps a failed record for its next run, and consumers drop duplicates, %s.SweepSkip("fatal") accepts that`
@@ -28,7 +28,9 @@ type result struct {
 	err         error // of the function
 	hung        bool  // the function was still running at the limit
 	limit       time.Duration
-	leaked      bool // goroutines have outlived the run
+	realTime    bool
+	took        time.Duration
+	left        goroutines // they have outlived a run in virtual time
 	connections int64
 	returnedAt  time.Time
 	reaction    fault.Reaction // to the cell's rule
@@ -48,28 +50,33 @@ func (r *result) checkWithoutFaults() error {
 		return nil
 	}
 	lines := append([]string{problem}, verdict.MissingTopicsInGo(&r.verdict, r.api)...)
-	if r.connections == 0 {
+	switch {
+	case r.connections == 0 && r.realTime:
+		lines = append(lines, "no client has connected: give it b.Addr()")
+	case r.connections == 0:
 		lines = append(lines, "no client has connected: "+adviceOnDial)
-	} else if r.hung {
-		lines = append(lines, "if it has several clients, "+adviceOnDial)
+	case r.hung && !r.realTime:
+		lines = append(lines, "if it has several clients: "+adviceOnDial)
 	}
 	return errors.New(strings.Join(lines, "\n"))
 }
 
 func (r *result) problemWithoutFaults() string {
 	switch {
+	case r.hung && r.left != nil:
+		return r.ending() + "\n" + r.left.String()
 	case r.hung, r.err != nil:
 		return r.ending()
-	case r.leaked:
-		return notClosed
+	case r.left != nil && r.connections > 0:
+		return leftBehind + r.left.withAdvice(adviceOnLeak)
 	case !r.verdict.State.Passed():
-		return "not every record is written exactly once:\n" + strings.TrimSpace(r.verdict.String())
+		return "not every record is written exactly once:\n" + strings.TrimSpace(verdict.InGo(r.verdict, r.api).String())
 	case r.workload.Produces == 0:
 		return "the function produced nothing"
 	case len(r.verdict.Topics) == 0:
 		return verdict.AllIgnored
 	case !r.verdict.Stored():
-		return verdict.NothingStored
+		return verdict.SentenceInGo(verdict.NothingStored, r.api)
 	}
 	return ""
 }
@@ -77,7 +84,11 @@ func (r *result) problemWithoutFaults() string {
 // ending says how the function has ended.
 func (r *result) ending() string {
 	if r.hung {
-		return fmt.Sprintf("the function did not return within %s of virtual time, so it probably retries or waits for ever", r.limit)
+		clock := "virtual"
+		if r.realTime {
+			clock = "real"
+		}
+		return fmt.Sprintf("the function did not return within %s of %s time, so it probably retries or waits for ever", r.limit.Round(time.Second), clock)
 	}
 	if r.err != nil {
 		return fmt.Sprintf("the function returned an error: %v", r.err)
@@ -98,7 +109,7 @@ func (r *result) judge(c ended.Cell, skipped []string) (report string, breaks bo
 	switch outcome {
 	case ended.Hung: // the verdict would call the records in flight missing
 		lines = append(lines, "to do: "+adviceOnHang)
-		breaks = true // also in a lenient cell: unlike in real time, a slow client cannot explain it
+		breaks = true // also in a lenient cell, because the limit leaves a slow client enough time
 	case ended.ProgramFailed:
 		if breaks {
 			var line string
@@ -106,7 +117,7 @@ func (r *result) judge(c ended.Cell, skipped []string) (report string, breaks bo
 			lines = append(lines, line)
 		}
 	default:
-		lines = append(lines, strings.TrimSpace(v.String()))
+		lines = append(lines, strings.TrimSpace(verdict.InGo(v, r.api).String()))
 	}
 	if ended.IsCombined(c) && ended.IsLoss(outcome, &v) {
 		breaks = !slices.ContainsFunc(skipped, func(pattern string) bool { return ended.MatchesFailedSend(c, pattern) })
@@ -118,8 +129,8 @@ func (r *result) judge(c ended.Cell, skipped []string) (report string, breaks bo
 		what, why := ended.NotGivenUp(r.reaction.Outlasted)
 		lines = append(lines, fmt.Sprintf("not tried: %s: %s", what, why))
 	}
-	if r.leaked && !r.hung { // a function that hangs has had no chance to close its client
-		lines, breaks = append(lines, notClosed), true
+	if r.left != nil { // no failure: if sarama's constructor fails, it leaves goroutines and returns nothing to close
+		lines = append(lines, leftBehind+r.left.String())
 	}
 	return strings.Join(lines, "\n"), breaks
 }
@@ -128,12 +139,13 @@ func (r *result) hasFired() bool { return !r.reaction.FiredAt.IsZero() }
 
 // judgeError decides about an error after a fault that a retry cures.
 func (r *result) judgeError(c ended.Cell) (line string, breaks bool) {
+	advice := "to do: " + ended.AdviceAfterFailure(c, verdict.LibraryOf(r.reaction.Software, r.reaction.Client))
 	excuse := r.excuseOfError()
 	if excuse == "" {
-		return "to do: " + ended.AdviceAfterFailure(c), true
+		return advice, true
 	}
 	if r.criteria.Strict {
-		return "to do: " + ended.AdviceAfterFailure(c) + "; without " + r.api + ".Strict this error passes, because " + excuse, true
+		return advice + "; without " + r.api + ".Strict this error passes, because " + excuse, true
 	}
 	return "the error passes, because " + excuse + "; a record that has failed may be stored once, or not at all", false
 }

@@ -12,9 +12,6 @@ import (
 	"github.com/fencepostmq/fencepost/kafkatest"
 )
 
-// grace is the virtual time that the function has to return after its context has ended, and that its goroutines have to end.
-const grace = 5 * time.Minute
-
 // nowhere is the address that the function gets. A client without b.Dial fails there at once. A host name would start a DNS
 // lookup, which can crash a bubble or find a real broker.
 const nowhere = "127.0.0.1:0"
@@ -27,21 +24,29 @@ type run struct {
 	expected  kafkatest.Workload
 	skipped   []string // the patterns of SweepSkip
 	limit     time.Duration
+	grace     time.Duration
+	realTime  bool
 	realLimit time.Duration
 }
 
-// play makes the run in a bubble.
+// play makes the run.
 func (r run) play(t *testing.T) (*result, error) {
+	if r.realTime {
+		return r.playInRealTime(t)
+	}
 	var played *result
 	var brokerErr error
-	leaked, err := inBubble(t, r.realLimit, func() { played, brokerErr = r.record() })
+	left, err := inBubble(t, r.realLimit, func() {
+		played, brokerErr = r.record()
+		time.Sleep(r.grace) // a closed client may still sleep in a backoff, and time stops when this function returns
+	})
 	if err != nil {
 		return nil, err
 	}
 	if brokerErr != nil {
 		return nil, brokerErr
 	}
-	played.leaked = leaked
+	played.left = left
 	return played, nil
 }
 
@@ -56,11 +61,13 @@ func (r run) record() (*result, error) {
 		return nil, err
 	}
 	s := server.Of(b)
-	played := &result{limit: r.limit, criteria: s.Journal.Criteria(), api: s.Config.Package}
+	played := &result{limit: r.limit, realTime: r.realTime, criteria: s.Journal.Criteria(), api: s.Config.Package}
+	began := time.Now()
 	played.hung, played.err = r.call(b)
 	played.returnedAt = time.Now()
+	played.took = played.returnedAt.Sub(began)
+	_, played.connections = b.Connections() // before Finish, which connects to each port
 	b.Finish(context.Background())
-	_, played.connections = b.Connections()
 	if r.cell == nil {
 		played.workload, played.shared = b.Workload(), s.Counter.Shared()
 	} else {
@@ -71,12 +78,14 @@ func (r run) record() (*result, error) {
 	}
 	b.Close()
 	played.verdict, err = b.Verdict(context.Background(), kafkatest.Query{Final: true})
-	time.Sleep(grace) // a closed client may still sleep in a backoff, and time stops when the bubble's function returns
 	return played, err
 }
 
 func (r run) brokerOptions() []kafkatest.Option {
-	options := []kafkatest.Option{kafkatest.InMemory(), kafkatest.CountWorkload()}
+	options := []kafkatest.Option{kafkatest.CountWorkload()}
+	if !r.realTime {
+		options = append(options, kafkatest.InMemory())
+	}
 	if r.cell != nil {
 		options = append(options, kafkatest.Fault(r.cell.Rule)) // first, so that no other rule hides a request
 		if ended.AcceptsUnknown(*r.cell) {
@@ -89,11 +98,13 @@ func (r run) brokerOptions() []kafkatest.Option {
 // prepare sets up what no option of the broker can.
 func (r run) prepare(b *kafkatest.Broker) error {
 	s := server.Of(b)
-	hasPort := len(s.Listeners()) > 0 || b.HTTPAddr() != "" || b.RegistryURL() != ""
-	if hasPort || s.Backend.IsReal() {
-		return errors.New("the broker uses the network, which stops virtual time: remove Listen, HTTP, Registry and Upstream, or use fencepost.Sweep")
+	if !r.realTime {
+		hasPort := len(s.Listeners()) > 0 || b.HTTPAddr() != "" || b.RegistryURL() != ""
+		if hasPort || s.Backend.IsReal() {
+			return errors.New("the broker uses the network, which stops virtual time: remove Listen, HTTP, Registry and Upstream, or " + useRealTime)
+		}
+		s.Bootstrap = func() []string { return []string{nowhere} }
 	}
-	s.Bootstrap = func() []string { return []string{nowhere} }
 	if r.cell != nil && ended.NeedsSeveralBatches(*r.cell) {
 		return s.Faults.Aim(r.cell.Rule, func(req *wire.Request) bool { return len(req.Batches) > 1 })
 	}
@@ -113,7 +124,7 @@ func (r run) call(b *kafkatest.Broker) (hung bool, err error) {
 	select {
 	case err := <-returned:
 		return ctx.Err() != nil, err
-	case <-time.After(r.limit + grace):
+	case <-time.After(r.limit + r.grace):
 		return true, nil
 	}
 }

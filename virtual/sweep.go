@@ -1,26 +1,16 @@
 // Package virtual tests a producer with every kind of fault, in the virtual time of [testing/synctest]. Timeouts and backoffs take no
-// real time there, so the client keeps its production settings.
+// real time there, so the client keeps its production settings. With the option [RealTime], it also tests a client that takes no dialer.
 //
 // It is apart from the package kafkatest, because it imports testing. The command "fencepost docs go-test" prints its manual.
 package virtual
 
 import (
+	"cmp"
 	"context"
-	"slices"
 	"testing"
-	"time"
 
 	"github.com/fencepostmq/fencepost/internal/ended"
 	"github.com/fencepostmq/fencepost/kafkatest"
-)
-
-const (
-	// defaultDelay is longer than the default request timeouts of Go's Kafka clients, so that a delay causes a retry.
-	defaultDelay = time.Minute
-	// baseLimit is the virtual time after which the context of the run without faults ends.
-	baseLimit = time.Hour
-	// realLimit is the real time after which a run is abandoned. A usual run takes milliseconds.
-	realLimit = 20 * time.Second
 )
 
 // Sweep calls produce without faults, and then once for each cell that the command has for a program that ends. Each cell is a subtest with
@@ -35,15 +25,18 @@ const (
 // [kafkatest.Broker.ExpectStored] has named. A function that does not return fails every cell.
 //
 // The default of [kafkatest.SweepDelay] is a minute.
+//
+// With sarama, set metrics.UseNilMetrics, and run no other test with sarama at the same time. [RealTime] needs neither that nor b.Dial.
 func Sweep(t *testing.T, produce func(ctx context.Context, b *kafkatest.Broker) error, options ...kafkatest.SweepOption) {
 	t.Helper()
-	config := ended.Settings[kafkatest.Option]{Delay: defaultDelay}
-	for _, option := range options {
-		option(&config)
+	config, times := configure(options)
+	if config.AtOnce < 0 {
+		t.Fatalf("fencepost: invalid RealTime(%d): want the number of cells at a time, or 0 for all", config.AtOnce)
 	}
+	emptyPools() // of what earlier tests have left
 
 	// This run is no subtest, because a cell that go test -run selects needs it, too.
-	plain := run{produce: produce, options: config.Broker, limit: baseLimit, realLimit: realLimit}
+	plain := run{produce: produce, options: config.Broker, realTime: config.RealTime, limit: times.baseLimit, grace: times.grace, realLimit: realLimit}
 	base, err := plain.play(t)
 	if err == nil {
 		err = base.checkWithoutFaults()
@@ -52,41 +45,59 @@ func Sweep(t *testing.T, produce func(ctx context.Context, b *kafkatest.Broker) 
 		t.Fatalf("fencepost: even without faults, %v", err)
 	}
 
-	workload := base.workload
-	cells := ended.AllCells(workload, base.shared, config.Delay, ended.VirtualOutage)
-	cells = slices.DeleteFunc(cells, func(c ended.Cell) bool { return !config.Includes(c) })
-	if len(cells) == 0 {
-		t.Fatal("fencepost: SweepOnly and SweepSkip leave no cell; see fencepost docs cells#select-and-allow-cells")
+	cells, notes := config.Select(ended.AllCells(base.workload, base.shared, config.Delay, times.outage))
+	for _, note := range notes {
+		t.Logf("fencepost: %s", note)
 	}
-
-	faulty := plain
-	faulty.expected, faulty.skipped = workload, config.Skip
-	// A cell may hit every Produce, and each then costs a timeout and a backoff. Another may have a long outage.
-	faulty.limit += ended.VirtualOutage + time.Duration(workload.Produces)*2*max(config.Delay, defaultDelay)
+	if len(cells) == 0 {
+		t.Fatalf("fencepost: %s", ended.NoCell)
+	}
+	var runs []run
 	for _, cell := range cells {
-		faulty.cell = &cell
-		t.Run(cell.Name(), func(t *testing.T) {
-			t.Helper()
-			err = testCell(t, faulty)
-		})
-		if err != nil {
-			t.Fatalf("fencepost: the sweep has stopped at %s", cell.Name())
+		r := plain
+		r.cell, r.limit, r.expected, r.skipped = &cell, limitOf(cell, config, base), base.workload, config.Skip
+		runs = append(runs, r)
+	}
+	if config.RealTime && !base.workload.Upstream { // the runs would share the topics of a real cluster
+		testAtOnce(t, runs, config.AtOnce)
+		return
+	}
+	for _, r := range runs {
+		if !testCell(t, r) {
+			t.Fatalf("fencepost: the sweep has stopped at %s", r.cell.Name())
 		}
 	}
 }
 
-// testCell plays a cell, and reports its outcome to t. It returns an error if the run has no result.
-func testCell(t *testing.T, r run) error {
+type settings = ended.Settings[kafkatest.Option]
+
+func configure(options []kafkatest.SweepOption) (*settings, timing) {
+	s, times := new(settings), virtualTiming
+	for _, option := range options {
+		option(s)
+	}
+	if s.RealTime {
+		times = realTiming
+	}
+	s.Delay = cmp.Or(s.Delay, times.delay)
+	return s, times
+}
+
+// testCell plays a cell as a subtest. It returns false if the run has had no result.
+func testCell(t *testing.T, r run) bool {
 	t.Helper()
-	result, err := r.play(t)
-	if err != nil {
-		t.Error(err)
-		return err
-	}
-	if report, breaks := result.judge(*r.cell, r.skipped); breaks {
-		t.Error(report)
-	} else {
-		t.Log(report)
-	}
-	return nil
+	var err error
+	t.Run(r.cell.Name(), func(t *testing.T) {
+		t.Helper()
+		var played *result
+		if played, err = r.play(t); err != nil {
+			t.Fatal(err)
+		}
+		if report, breaks := played.judge(*r.cell, r.skipped); breaks {
+			t.Error(report)
+		} else {
+			t.Log(report)
+		}
+	})
+	return err == nil
 }

@@ -5,7 +5,6 @@ import (
 	"os"
 	"os/exec"
 	"strings"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -24,7 +23,9 @@ var sweeps = map[string]struct {
 	broker  []kafkatest.Option
 	only    []string
 	skip    []string
-	cell    string // for go test -run
+	cell    string                // for go test -run
+	timeout time.Duration         // for go test -timeout
+	option  kafkatest.SweepOption // or nil
 	passes  bool
 	want    []string // in the output
 	not     []string // in the output
@@ -72,7 +73,7 @@ var sweeps = map[string]struct {
 		want: []string{`program failed: with the fault "outage 10m0s after produce attempt=1 nth=2"`}, not: []string{"not tried"},
 	},
 	"a loop": {produce: threeOrders(inLoop(sendOnce), givesUp), only: longOutage, want: []string{
-		`duplicated: with the fault "outage 10m0s after`, `exactly once: with the fault "outage 10m0s before`, "leave retries to the client",
+		`duplicated: with the fault "outage 10m0s after`, `exactly once: with the fault "outage 10m0s before`, "leave retries to the client", `kafkatest.Expect("at-least-once")`,
 	}},
 	"a loop around a deadline": {produce: threeOrders(inLoop(withDeadline)), only: longOutage, want: []string{`duplicated: with the fault "outage 10m0s after`}},
 	"a loop with new values":   {produce: threeOrders(inLoop(withTime), givesUp), only: longOutage, want: []string{`wrong count: with the fault "outage 10m0s after`}},
@@ -119,10 +120,17 @@ var sweeps = map[string]struct {
 		want: []string{"falsely acknowledged: ", `value "order 1" is not stored, although the program has reported it as written`},
 	},
 
-	"without Dial":              {produce: withoutDial, want: []string{"no client has connected", "kgo.Dialer(b.Dial)"}},
-	"never closed":              {produce: closesIf(func(error) bool { return false }), want: []string{"even without faults", "never closed"}},
-	"not closed after an error": {produce: closesIf(func(err error) bool { return err == nil }), only: []string{"fatal"}, want: []string{"never closed"}},
-	"retries for ever":          {produce: threeOrders(retryForEver), only: []string{"fatal"}, want: []string{"hung: ", "retries or waits for ever"}},
+	"real time, no idempotence": {
+		produce: overTCP(kgo.DisableIdempotentWrite()), option: RealTime(0), cell: "produce/after/disconnect/last", want: []string{`duplicated: with the fault "disconnect after produce`},
+	},
+	"real time, no client":     {produce: func(context.Context, *kafkatest.Broker) error { return nil }, option: RealTime(0), want: []string{"no client has connected: give it b.Addr()"}},
+	"real time, negative":      {produce: overTCP(), option: RealTime(-1), want: []string{"invalid RealTime(-1)"}},
+	"real time, short timeout": {produce: overTCP(), option: RealTime(0), timeout: 9 * time.Second, want: []string{"go test -timeout leaves this run too little time"}},
+
+	"without Dial":              {produce: withoutDial, want: []string{"no client has connected", "b.Dial", "virtual.RealTime"}},
+	"never closed":              {produce: closesIf(func(error) bool { return false }), want: []string{"even without faults", "started by kgo.NewClient (client.go:", "never closed"}},
+	"not closed after an error": {produce: closesIf(func(err error) bool { return err == nil }), only: []string{"fatal"}, passes: true, want: []string{"left behind", "kgo.NewClient"}},
+	"retries for ever":          {produce: threeOrders(retryForEver), only: []string{"fatal"}, want: []string{"hung: ", "retries or waits for ever", "your function: chan receive in virtual.retryForEver"}},
 	"client retries for ever": {
 		produce: threeOrders(sendOnce), broker: []kafkatest.Option{kafkatest.Fault("drop after produce times=all")},
 		want: []string{"did not return within 1h0m0s of virtual time", "retries or waits for ever"},
@@ -137,12 +145,16 @@ var sweeps = map[string]struct {
 func TestSweep(t *testing.T) {
 	const variable = "FENCEPOST_TEST_SWEEP"
 	if c, ok := sweeps[os.Getenv(variable)]; ok {
-		Sweep(t, c.produce, kafkatest.SweepBroker(append(c.broker, kafkatest.Topic("orders", 1))...), kafkatest.SweepOnly(c.only...), kafkatest.SweepSkip(c.skip...))
+		options := []kafkatest.SweepOption{kafkatest.SweepBroker(append(c.broker, kafkatest.Topic("orders", 1))...), kafkatest.SweepOnly(c.only...), kafkatest.SweepSkip(c.skip...)}
+		if c.option != nil {
+			options = append(options, c.option)
+		}
+		Sweep(t, c.produce, options...)
 		return
 	}
 	for name, c := range sweeps {
 		t.Run(name, func(t *testing.T) {
-			cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.v", "-test.run=^TestSweep$/"+c.cell)
+			cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.v", "-test.run=^TestSweep$/"+c.cell, "-test.timeout="+c.timeout.String())
 			cmd.Env = append(os.Environ(), variable+"="+name)
 			out, err := cmd.CombinedOutput()
 			if passed := err == nil; passed != c.passes {
@@ -153,7 +165,7 @@ func TestSweep(t *testing.T) {
 					t.Errorf("the output lacks %q", want)
 				}
 			}
-			for _, unwanted := range append(c.not, "panic", "fatal error:", "DATA RACE", "flush()", "of real time") {
+			for _, unwanted := range append(c.not, "panic", "fatal error:", "DATA RACE", "flush()", "of real time", "--expect", "--identity", "--records") {
 				if strings.Contains(string(out), unwanted) {
 					t.Errorf("the output has %q", unwanted)
 				}
@@ -162,19 +174,5 @@ func TestSweep(t *testing.T) {
 				t.Logf("%s", out)
 			}
 		})
-	}
-}
-
-func TestRetryWithoutPause(t *testing.T) {
-	var stop atomic.Bool
-	defer stop.Store(true)
-	spin := func(context.Context, *kafkatest.Broker) error {
-		for !stop.Load() {
-		}
-		return nil
-	}
-	_, err := run{produce: spin, limit: baseLimit, realLimit: time.Millisecond}.play(t)
-	if err == nil || !strings.Contains(err.Error(), "retries for ever without a pause") {
-		t.Errorf("got %v, want an error that names the retries", err)
 	}
 }

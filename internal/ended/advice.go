@@ -6,7 +6,7 @@ import (
 )
 
 // AdviceAfterFailure returns what to do about a program that ends with an error in a cell.
-func AdviceAfterFailure(c Cell) string {
+func AdviceAfterFailure(c Cell, client verdict.Library) string {
 	const reported = "the program has reported the error"
 	switch c.Fault {
 	case Fatal, OnePartitionFatal:
@@ -14,7 +14,11 @@ func AdviceAfterFailure(c Cell) string {
 	case LongOutage:
 		return "nothing: " + reported + ", with which its client has given up"
 	case Disconnect, Crash:
-		return reported + ", but the client's own retry on a new connection would have worked. If the first request of a connection is cut, franz-go retries only with kgo.AlwaysRetryEOF()"
+		advice := reported + ", but the client's own retry on a new connection would have worked"
+		if client.RetryFirstRequest != "" {
+			return advice + ". If the first request of a connection is cut, this client retries only with " + client.RetryFirstRequest
+		}
+		return advice + ": turn its retries on, and wait for the result of each send before you close it"
 	}
 	return reported + ", but it is temporary: let the client retry for longer, because a loop in your own code can make duplicates"
 }
@@ -22,7 +26,7 @@ func AdviceAfterFailure(c Cell) string {
 // NotGivenUp says that a client has outlasted a long outage, and how to let it give up.
 func NotGivenUp(r *fault.Retrying) (what, why string) {
 	remedy := "give it a delivery limit, see fencepost docs clients#delivery-limits"
-	if setting := verdict.DeliveryLimit(r.Software, r.Client); setting != "" {
+	if setting := verdict.LibraryOf(r.Software, r.Client).DeliveryLimit; setting != "" {
 		remedy = "give it a delivery limit, such as " + setting
 	}
 	if r.HitLimit {

@@ -1,6 +1,10 @@
 package ended
 
-import "time"
+import (
+	"fmt"
+	"slices"
+	"time"
+)
 
 // DefaultDelay is the length of the fault delay in real time.
 const DefaultDelay = 5 * time.Second
@@ -11,7 +15,25 @@ type Settings[Option any] struct {
 	All        bool     // also the lenient cells
 	Delay      time.Duration
 	Broker     []Option
+
+	RealTime bool
+	AtOnce   int // runs in real time; 0 for all
 }
 
-// Includes reports whether the patterns choose a cell.
-func (s *Settings[Option]) Includes(c Cell) bool { return Selects(c, s.Only, s.Skip) }
+// NoCell is the error of a sweep in which Select returns no cell.
+const NoCell = "SweepOnly and SweepSkip leave no cell; see fencepost docs cells#select-and-allow-cells"
+
+// Select returns the cells that the patterns choose, and a note for each pattern of Only that matches no cell.
+func (s *Settings[Option]) Select(all []Cell) (cells []Cell, notes []string) {
+	for _, pattern := range s.Only {
+		if !slices.ContainsFunc(all, func(c Cell) bool { return c.Matches(pattern) }) {
+			notes = append(notes, fmt.Sprintf("SweepOnly(%q) matches no cell of this sweep", pattern))
+		}
+	}
+	for _, c := range all {
+		if Selects(c, s.Only, s.Skip) {
+			cells = append(cells, c)
+		}
+	}
+	return cells, notes
+}

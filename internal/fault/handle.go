@@ -192,7 +192,7 @@ func (in *Injector) fire(phase Phase, req *wire.Request, reply wire.Reply) *fire
 		return nil
 	}
 	if first.fired == 0 {
-		in.beginReactionLocked(first)
+		in.beginReactionLocked(first, req)
 	}
 	in.notifyLocked()
 	return first.fire(targets)

@@ -3,15 +3,17 @@ package fault
 import (
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/wire"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // A Reaction is what has followed the first firing of a rule. The zero value is that of a rule that has not fired.
 type Reaction struct {
-	FiredAt       time.Time
-	BeforeProduce bool      // no Produce request had arrived by then
-	SentAgain     bool      // a retry of a batch has arrived since, or for another API a further request
-	Outlasted     *Retrying // nil unless a client has outlasted the rule's outage
+	FiredAt          time.Time
+	Client, Software string    // of the request that it has fired on
+	BeforeProduce    bool      // no Produce request had arrived by then
+	SentAgain        bool      // a retry of a batch has arrived since, or for another API a further request
+	Outlasted        *Retrying // nil unless a client has outlasted the rule's outage
 }
 
 // A Retrying is a client that was still retrying when an outage ended.
@@ -36,9 +38,9 @@ func (in *Injector) Reaction(nameOrRule string) (Reaction, error) {
 }
 
 // beginReactionLocked records the first firing of a rule.
-func (in *Injector) beginReactionLocked(a *activeRule) {
+func (in *Injector) beginReactionLocked(a *activeRule, req *wire.Request) {
 	produces := in.requests[kmsg.Produce].Load() - a.requestsAtStart[kmsg.Produce]
-	a.reaction = Reaction{FiredAt: time.Now(), BeforeProduce: produces == 0}
+	a.reaction = Reaction{FiredAt: time.Now(), Client: req.Client, Software: req.Software, BeforeProduce: produces == 0}
 }
 
 // followReaction records a request for the API of a rule that has fired.

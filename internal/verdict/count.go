@@ -10,7 +10,8 @@ import (
 
 // The advice for a WrongCount is a guess at its cause. So there is none if the cause is known.
 const (
-	adviceOnShortage = "look for a send that was not awaited: call flush() or close the producer before the program ends; or for records that the program gave up after an error"
+	callFlush        = "call flush()"
+	adviceOnShortage = "look for a send that was not awaited: " + callFlush + " or close the producer before the program ends; or for records that the program gave up after an error"
 	adviceOnSurplus  = "look for records that the application writes twice, or for another program that writes to the topic; with --identity, the verdict names the duplicates"
 )
 

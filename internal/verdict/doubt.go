@@ -114,10 +114,8 @@ func describeDoubts(found map[string]*check.Doubt, promise Promise) []Doubt {
 func unless(doubts []Doubt) string {
 	var causes, deciders []string
 	for _, t := range doubtTexts {
-		if slices.ContainsFunc(doubts, func(d Doubt) bool { return d.Kind == t.kind }) {
-			if causes = append(causes, t.unless); !slices.Contains(deciders, t.decidedBy) {
-				deciders = append(deciders, t.decidedBy)
-			}
+		if i := slices.IndexFunc(doubts, func(d Doubt) bool { return d.Kind == t.kind }); i >= 0 {
+			causes, deciders = append(causes, t.unless), text.AppendNew(deciders, doubts[i].DecidedBy)
 		}
 	}
 	if len(causes) == 0 {

@@ -19,17 +19,13 @@ func MissesTopic(r *Report) bool { return len(r.missingTopics) > 0 }
 
 // MissingTopicNote tells the user of the command how to create a topic.
 func MissingTopicNote(topic string) string {
-	return missingTopic(topic, "--topic "+text.Printable(topic))
+	return fmt.Sprintf("a client asked for the topic %[1]s, which does not exist: create it with --topic %[1]s", text.Printable(topic))
 }
 
 // MissingTopicsInGo returns the notes of NoteMissingTopics with the option of a Go test in place of the flag. api is the package of that option.
 func MissingTopicsInGo(r *Report, api string) (notes []string) {
 	for _, topic := range r.missingTopics {
-		notes = append(notes, missingTopic(topic, fmt.Sprintf("%s.Topic(%q, 1)", api, topic)))
+		notes = append(notes, SentenceInGo(MissingTopicNote(topic), api))
 	}
 	return notes
-}
-
-func missingTopic(topic, setting string) string {
-	return fmt.Sprintf("a client asked for the topic %s, which does not exist: create it with %s", text.Printable(topic), setting)
 }

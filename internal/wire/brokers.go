@@ -72,7 +72,7 @@ func (s *Server) StartBroker(node int32) {
 
 // reset closes the connection so that the client sees a reset.
 func (c *Conn) reset() {
-	if tcp, ok := c.socket.(*net.TCPConn); ok {
+	if tcp, ok := c.socket.(interface{ SetLinger(int) error }); ok {
 		tcp.SetLinger(0) //nolint:errcheck // it is closed already
 	}
 	c.socket.Close()

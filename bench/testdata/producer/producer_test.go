@@ -12,12 +12,18 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-func TestRealTime(t *testing.T) {
+func TestOneAtATime(t *testing.T) {
 	fencepost.Sweep(t, func(t *testing.T, b *kafkatest.Broker) {
 		if err := produce(t.Context(), kgo.SeedBrokers(b.Addr())); err != nil {
 			t.Fatal(err)
 		}
 	}, kafkatest.SweepSkip("fatal"), kafkatest.SweepBroker(kafkatest.Topic("orders", 1)))
+}
+
+func TestRealTime(t *testing.T) {
+	virtual.Sweep(t, func(ctx context.Context, b *kafkatest.Broker) error {
+		return produce(ctx, kgo.SeedBrokers(b.Addr()))
+	}, virtual.RealTime(0), kafkatest.SweepBroker(kafkatest.Topic("orders", 1)))
 }
 
 func TestVirtualTime(t *testing.T) {

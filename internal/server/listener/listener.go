@@ -151,7 +151,11 @@ func (h *Host) Dial(address string, users *sasl.Users) (net.Conn, error) {
 	i := max(0, slices.Index(h.Bootstrap(), address))
 	at := backend.Piped.AddressOf(h.backend.Nodes()[i])
 	at.Users = users
-	return backend.Pipe(h.server, at)
+	client, broker := newPipe()
+	if err := h.server.ServeConn(broker, at); err != nil {
+		return nil, err
+	}
+	return client, nil
 }
 
 // AwaitAccepted waits until all ports have accepted the connections that clients have opened.

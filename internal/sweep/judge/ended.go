@@ -36,7 +36,7 @@ func judgeEnded(decision *Decision, r *recording.Recording, b *baseline.Baseline
 	decision.Outcome = outcome
 	decision.Compared = len(ofOutputs) > 0 && (b.Compares() || outcome == cell.ExactlyOnce)
 
-	p := Problem{Outcome: outcome, Breaks: breaks, Warns: outcome == cell.Hung && !breaks, Advice: adviceFor(r.Cell, outcome, v, b)}
+	p := Problem{Outcome: outcome, Breaks: breaks, Warns: outcome == cell.Hung && !breaks, Advice: adviceFor(r, outcome, v, b)}
 	switch {
 	case outcome == cell.ExactlyOnce:
 		decision.Problems = ofOutputs
@@ -73,16 +73,18 @@ func judgeEnded(decision *Decision, r *recording.Recording, b *baseline.Baseline
 }
 
 // adviceFor returns what to do about an outcome of a program that ends.
-func adviceFor(c cell.Cell, o cell.Outcome, v *verdict.Report, b *baseline.Baseline) string {
+func adviceFor(r *recording.Recording, o cell.Outcome, v *verdict.Report, b *baseline.Baseline) string {
+	c := r.Cell
 	switch o {
 	case cell.Hung:
 		return fmt.Sprintf("the program did not end within --timeout %s. Maybe its client still waits for a response:"+
 			" shorten the client's request timeout (librdkafka: socket.timeout.ms, 60 s by default) or raise --timeout", b.Timeout())
 	case cell.ProgramFailed:
+		advice := ended.AdviceAfterFailure(c, verdict.LibraryOf(r.HitSoftware, r.HitClient))
 		if c.Fault == cell.Fatal || ended.IsLenient(c) {
-			return ended.AdviceAfterFailure(c)
+			return advice
 		}
-		return ended.AdviceAfterFailure(c) + "; if the program may give up, as at a deadline, use --allow '*=program failed'"
+		return advice + "; if the program may give up, as at a deadline, use --allow '*=program failed'"
 	case cell.Undecided:
 		return "a record is not stored as it was sent, but another may stand for it. If that is a second attempt with another header or field, " +
 			"name the part that stays with --identity, such as --identity key"

@@ -112,6 +112,7 @@ func (p *Player) takeVerdict() {
 	}
 	if reaction, err := p.Stage.Kafka.Reaction(p.Trial.Rule); err == nil { // the program may have removed the rule
 		p.Rec.Outlasted = reaction.Outlasted
+		p.Rec.HitClient, p.Rec.HitSoftware = reaction.Client, reaction.Software
 	}
 	p.broker.Close()
 	v, err := p.broker.Verdict(p.Stage.Context(), verdict.Query{Final: true})

@@ -87,6 +87,8 @@ type Recording struct {
 
 	SharedKey *dependency.SharedKey `json:",omitempty"`
 
+	HitClient, HitSoftware string `json:",omitempty"` // of the request that the fault has hit
+
 	Outlasted *fault.Retrying `json:",omitempty"` // nil unless a client has outlasted the fault long-outage
 
 	Verdict *verdict.Report `json:"-"`          // of a program that ends

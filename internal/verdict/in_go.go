@@ -1,0 +1,69 @@
+package verdict
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// This file words a report for a Go test, which has options in place of flags. api is the package of those options: kafkatest or fencepost.
+
+// optionsOfFlags has the option for each flag that a message of the broker names. A flag with its value comes before the flag alone.
+var optionsOfFlags = []struct{ flag, option string }{
+	{"expect at-least-once", `Expect("at-least-once")`},
+	{"identity key", `Identity("key")`},
+	{"identity", "Identity"},
+	{"records 0", "ExpectRecords(topic, 0)"},
+	{"records", "ExpectRecords"},
+	{"ordered", "Ordered"},
+	{"brokers", "Brokers"},
+	{"listen ADDR=ADVERTISED", `Listen("ADDR=ADVERTISED")`},
+	{`topic (\S+)`, `Topic("$2", 1)`},
+	{`kafka-version (\S+)`, `KafkaVersion("$2")`},
+}
+
+// SentenceInGo returns a sentence with options in place of flags.
+func SentenceInGo(sentence, api string) string {
+	for _, o := range optionsOfFlags {
+		if strings.Contains(sentence, "--") {
+			sentence = regexp.MustCompile(`(^|[ (])--`+o.flag).ReplaceAllString(sentence, "${1}"+api+"."+o.option)
+		}
+	}
+	return sentence
+}
+
+// adviceInGo leaves out the settings of clients for other languages.
+func adviceInGo(advice, api string) string {
+	// For example, kafka-go's Transport sends neither its name nor a client id.
+	const ofUnknown = "let consumers drop duplicates and use --expect at-least-once; or, if your client has idempotence " +
+		"(see fencepost docs clients#defaults), turn that on"
+	ofKafkaGo := IdempotenceAdvice(kafkaGo, "", false)
+	return SentenceInGo(strings.NewReplacer(
+		IdempotenceAdvice("", "", false), ofUnknown,
+		IdempotenceAdvice("", "", true), ofUnknown,
+		ofKafkaGo, ofKafkaGo+", and use --expect at-least-once",
+		callFlush, "flush",
+	).Replace(advice), api)
+}
+
+// InGo returns a copy of a report for a Go test to print. The texts that quote records stay as they are.
+func InGo(r Report, api string) Report {
+	all := func(sentences []string) (inGo []string) {
+		for _, s := range sentences {
+			inGo = append(inGo, SentenceInGo(s, api))
+		}
+		return inGo
+	}
+	r.Topics, r.Notes, r.Limits = slices.Clone(r.Topics), all(r.Notes), all(r.Limits)
+	for i := range r.Topics {
+		t := &r.Topics[i]
+		t.Findings, t.Doubts, t.Notes, t.Limits = slices.Clone(t.Findings), slices.Clone(t.Doubts), all(t.Notes), all(t.Limits)
+		for n, f := range t.Findings {
+			t.Findings[n].Advice = adviceInGo(f.Advice, api)
+		}
+		for n, d := range t.Doubts {
+			t.Doubts[n].DecidedBy = SentenceInGo(d.DecidedBy, api)
+		}
+	}
+	return r
+}

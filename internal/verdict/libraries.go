@@ -1,0 +1,64 @@
+package verdict
+
+import "strings"
+
+// A Library has the settings of one client library. Nothing but advice may depend on it. A setting is "" if the library has none.
+type Library struct {
+	name              string // a part of the name by which it calls itself
+	idempotence, acks string // turn on idempotence and acks=all
+
+	DeliveryLimit     string // gives a record up within a sweep's outage
+	RetryFirstRequest string // is needed for a retry if the first request of a connection is cut
+}
+
+const kafkaGo = "segmentio/kafka-go"
+
+var libraries = []Library{
+	{kafkaGo, "", "", "MaxAttempts: 10", ""},
+	{"rdkafka", "enable.idempotence=true", "acks=all", "delivery.timeout.ms=10000", ""},
+	{"confluent-kafka", "enable.idempotence=true", "acks=all", "delivery.timeout.ms=10000", ""},
+	{"apache-kafka-java", "enable.idempotence=true", "acks=all", "delivery.timeout.ms=20000", ""},
+	{"kgo", "remove kgo.DisableIdempotentWrite", "kgo.RequiredAcks", "kgo.RecordDeliveryTimeout(10*time.Second)", "kgo.AlwaysRetryEOF()"},
+	{"sarama", "Producer.Idempotent = true, with Net.MaxOpenRequests = 1", "RequiredAcks = WaitForAll", "Producer.Retry.Max = 20", ""},
+	{"aiokafka", "enable_idempotence=True", "acks='all'", "", ""},
+	{"kafka-python", "enable_idempotence=True", "acks='all'", "delivery_timeout_ms=20000", ""},
+	{"kafkajs", "idempotent: true", "acks: -1", "retry: { retries: 10, maxRetryTime: 100 }", ""},
+	{"platformatic", "idempotent: true", "acks: -1", "retries: 10", ""},
+}
+
+// LibraryOf returns the library of a client, or the zero value. A library that does not send its name often has it in its default client id.
+func LibraryOf(software, clientID string) Library {
+	for _, text := range []string{software, clientID} {
+		for _, l := range libraries {
+			if hasWord(text, l.name) {
+				return l
+			}
+		}
+	}
+	return Library{}
+}
+
+// hasWord does not find kgo in stockgoods.
+func hasWord(text, word string) bool {
+	_, rest, ok := strings.Cut(text, word)
+	return ok && (rest == "" || rest[0] < 'a')
+}
+
+// IdempotenceAdvice says how a client avoids duplicates at a retry. weakAcks means that the client does not use acks=all.
+// Most libraries then reject the setting for idempotence, as Java's does with a ConfigException.
+func IdempotenceAdvice(software, clientID string, weakAcks bool) string {
+	settings := func(idempotence, acks string) string {
+		if weakAcks {
+			return idempotence + " and " + acks
+		}
+		return idempotence
+	}
+	switch l := LibraryOf(software, clientID); l.name {
+	case "":
+		return "turn on idempotence (" + settings("enable.idempotence=true", "acks=all") + " in most clients, idempotent: true in kafkajs; kafka-go has none)"
+	case kafkaGo:
+		return "let consumers drop duplicates, because kafka-go has no idempotence"
+	default:
+		return "turn on idempotence (" + settings(l.idempotence, l.acks) + ")"
+	}
+}
