@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	adviceOnDial = "the broker has no port, so give each client b.Dial as its dialer, see fencepost docs go-test#other-clients. If yours takes none, " + useRealTime
+	adviceOnDial = "the broker has no port, so each client has to connect with b.Dial, as in fencepost docs go-test#other-clients. If yours takes no dialer, " + useRealTime
 	leftBehind   = "goroutines were left behind:\n"
 
 	adviceOnHang    = "return an error that no retry cures, and give each request a timeout. If a call of the client never returns, look for a later version of it"
@@ -41,6 +41,7 @@ type result struct {
 	// These are set only without faults.
 	workload ended.Workload
 	shared   ended.SharedPartition
+	weakAcks bool
 }
 
 // checkWithoutFaults returns an error unless the run has done everything right.

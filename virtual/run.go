@@ -70,6 +70,7 @@ func (r run) record() (*result, error) {
 	b.Finish(context.Background())
 	if r.cell == nil {
 		played.workload, played.shared = b.Workload(), s.Counter.Shared()
+		played.weakAcks = s.Counter.HasWeakAcks()
 	} else {
 		b.ExpectWorkload(r.expected)
 		if played.reaction, err = s.Faults.Reaction(r.cell.Rule); err != nil {
@@ -98,10 +99,11 @@ func (r run) brokerOptions() []kafkatest.Option {
 // prepare sets up what no option of the broker can.
 func (r run) prepare(b *kafkatest.Broker) error {
 	s := server.Of(b)
+	s.Faults.FollowsRetries.Store(true)
 	if !r.realTime {
 		hasPort := len(s.Listeners()) > 0 || b.HTTPAddr() != "" || b.RegistryURL() != ""
 		if hasPort || s.Backend.IsReal() {
-			return errors.New("the broker uses the network, which stops virtual time: remove Listen, HTTP, Registry and Upstream, or " + useRealTime)
+			return errors.New("the broker uses the network, which stops virtual time: remove Listen, HTTP, Registry and Upstream, or add the option virtual.RealTime(1)")
 		}
 		s.Bootstrap = func() []string { return []string{nowhere} }
 	}

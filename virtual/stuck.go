@@ -63,7 +63,7 @@ func adviceOnStop(g goroutine) string {
 
 func adviceOnLeak(g goroutine) string {
 	if g.has("segmentio/kafka-go.(*connPool)") || g.has("segmentio/kafka-go.(*conn)") {
-		return "call CloseIdleConnections on the kafka.Transport, because Writer.Close does not"
+		return "close the kafka.Writer, and then call CloseIdleConnections on its Transport, because Writer.Close does not"
 	}
 	return "close what has started them before the function returns; it was probably never closed. If you cannot, " + useRealTime
 }

@@ -7,6 +7,7 @@ package virtual
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/ended"
@@ -46,6 +47,9 @@ func Sweep(t *testing.T, produce func(ctx context.Context, b *kafkatest.Broker) 
 	}
 
 	cells, notes := config.Select(ended.AllCells(base.workload, base.shared, config.Delay, times.outage))
+	if base.weakAcks && !ended.CanLose(base.workload) {
+		notes = append(notes, fmt.Sprintf("not tried: a crash of the leader, which loses records because the client lacks acks=all; add %s.Brokers(3)", base.api))
+	}
 	for _, note := range notes {
 		t.Logf("fencepost: %s", note)
 	}

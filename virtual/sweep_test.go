@@ -68,6 +68,17 @@ var sweeps = map[string]struct {
 		want: []string{"let the client retry for longer"}, not: []string{"passes"},
 	},
 
+	"a retry with a new timestamp": {
+		produce: threeOrders(func(ctx context.Context, client *kgo.Client, order string) error {
+			err := sendOnce(ctx, client, order)
+			if err != nil {
+				client.ProduceSync(ctx, &kgo.Record{Value: []byte(order), Timestamp: time.Now().Add(time.Second)})
+			}
+			return err
+		}, kgo.DisableIdempotentWrite(), kgo.RecordRetries(0), kgo.MetadataMinAge(10*time.Millisecond)),
+		only: []string{"produce/before/retriable/first"}, passes: true, want: []string{"passes, because the client has sent the request again"},
+	},
+
 	"the client gives up": {
 		produce: threeOrders(sendOnce, givesUp), broker: strict, only: longOutage, passes: true,
 		want: []string{`program failed: with the fault "outage 10m0s after produce attempt=1 nth=2"`}, not: []string{"not tried"},

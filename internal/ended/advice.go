@@ -18,6 +18,9 @@ func AdviceAfterFailure(c Cell, client verdict.Library) string {
 		if client.RetryFirstRequest != "" {
 			return advice + ". If the first request of a connection is cut, this client retries only with " + client.RetryFirstRequest
 		}
+		if c.Fault == Crash { // a client may use up its retries while the port is closed
+			return advice + ": let it retry for longer"
+		}
 		return advice + ": turn its retries on, and wait for the result of each send before you close it"
 	}
 	return reported + ", but it is temporary: let the client retry for longer, because a loop in your own code can make duplicates"

@@ -46,6 +46,7 @@ type Counter struct {
 	mu               sync.Mutex
 	arrived, handled map[kmsg.Key]int
 	shared           SharedPartition
+	weakAcks         bool
 }
 
 // NewCounter returns a Counter in front of next.
@@ -63,6 +64,7 @@ func (c *Counter) Reset() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.arrived, c.handled, c.shared = map[kmsg.Key]int{}, map[kmsg.Key]int{}, SharedPartition{}
+	c.weakAcks = false
 }
 
 // Handle counts a request, and passes it on.
@@ -74,6 +76,9 @@ func (c *Counter) Handle(ctx context.Context, req *wire.Request) wire.Reply {
 	c.mu.Lock()
 	c.arrived[key]++
 	c.chooseSharedLocked(req.Batches)
+	if produce, ok := req.Body.(*kmsg.ProduceRequest); ok && produce.Acks != wire.AcksAll {
+		c.weakAcks = true
+	}
 	c.mu.Unlock()
 	return c.next.Handle(ctx, req).Then(func(reply wire.Reply) wire.Reply {
 		if reply.Result != nil {
@@ -116,4 +121,11 @@ func (c *Counter) Shared() SharedPartition {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.shared
+}
+
+// HasWeakAcks reports whether a Produce has not had acks=all.
+func (c *Counter) HasWeakAcks() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.weakAcks
 }

@@ -28,7 +28,7 @@ func (in *Injector) Handle(ctx context.Context, req *wire.Request) wire.Reply {
 		return in.next.Handle(ctx, req)
 	case req.Mode == wire.Pipelined:
 		return in.passPipelined(ctx, req)
-	case isProduce(api) && !isAcks0(req) && rules.asksForRetries():
+	case isProduce(api) && !isAcks0(req) && in.readsRecords(rules):
 		return in.injectKnowingRetries(ctx, req)
 	}
 	return in.injectBefore(ctx, req)

@@ -45,6 +45,8 @@ type Injector struct {
 	// Pause is needed for the action pause, and has to be set like Cluster. It returns when the program is stopped, and
 	// lets it continue after the duration.
 	Pause func(time.Duration)
+	// FollowsRetries lets a Reaction also know a retry that has new timestamps, as those of kafka-go have.
+	FollowsRetries atomic.Bool
 
 	seed uint64
 	next wire.Handler

@@ -75,7 +75,12 @@ func (u *unacknowledged) reset() {
 	clear(u.counts)
 }
 
-// asksForRetries reports whether a rule has the condition batch. Only then are records read.
+// readsRecords reports whether a retry has to be recognized by its records, which takes time.
+func (in *Injector) readsRecords(rules *ruleIndex) bool {
+	return in.FollowsRetries.Load() || rules.asksForRetries()
+}
+
+// asksForRetries reports whether a rule has the condition batch.
 func (x *ruleIndex) asksForRetries() bool {
 	asks := func(a *activeRule) bool { return len(a.rule.Batch) > 0 }
 	return slices.ContainsFunc(x.get(int16(kmsg.Produce), Before), asks) || slices.ContainsFunc(x.get(int16(kmsg.Produce), After), asks)

@@ -40,7 +40,7 @@ func adviceInGo(advice, api string) string {
 	ofKafkaGo := IdempotenceAdvice(kafkaGo, "", false)
 	return SentenceInGo(strings.NewReplacer(
 		IdempotenceAdvice("", "", false), ofUnknown,
-		IdempotenceAdvice("", "", true), ofUnknown,
+		IdempotenceAdvice("", "", true), "use acks=all. Then "+ofUnknown,
 		ofKafkaGo, ofKafkaGo+", and use --expect at-least-once",
 		callFlush, "flush",
 	).Replace(advice), api)
