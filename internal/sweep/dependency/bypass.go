@@ -8,7 +8,6 @@ import (
 	"net/netip"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency/database"
@@ -45,9 +44,8 @@ type guard struct {
 	observer    database.Observer
 	notes       *noteList
 	stop        func()
-	ownSessions *atomic.Int64 // that fingerprints have opened since the last look, and that must not pass for another client
 
-	// Only the goroutine that looks uses these.
+	looking        sync.Mutex // guards the rest of this group
 	last           database.Activity
 	versions       map[string]string
 	writes         int64           // last.Writes when versions was read
@@ -77,7 +75,7 @@ func (s *Server) startGuard(ctx context.Context, source database.Database) error
 		return fmt.Errorf("%s: %w", s.spec.Name, err)
 	}
 	g := &guard{
-		name: s.spec.Name, application: s.Application(), source: source, observer: observer, notes: &s.notes, ownSessions: &s.ownSessions,
+		name: s.spec.Name, application: s.Application(), source: source, observer: observer, notes: &s.notes,
 		proxies: map[*Proxy]bool{}, looked: make(chan struct{}),
 	}
 	g.look(ctx)
@@ -105,6 +103,8 @@ func (s *Server) startGuard(ctx context.Context, source database.Database) error
 
 // look skips what fails, because the counters still show a change at the next look.
 func (g *guard) look(ctx context.Context) {
+	g.looking.Lock()
+	defer g.looking.Unlock()
 	g.mu.Lock()
 	looked := g.looked
 	g.looked = make(chan struct{})
@@ -150,7 +150,6 @@ func (g *guard) lookAtSessions(ctx context.Context) error {
 		return err
 	}
 	now := time.Now()
-	g.known += g.ownSessions.Swap(0)
 	for _, s := range a.Sessions {
 		if s.InDatabase && g.isNew(s) {
 			g.known++

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/dependency/database"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency/rediscopy"
 	"github.com/fencepostmq/fencepost/internal/sweep/originals"
 )
@@ -13,22 +12,25 @@ import (
 func (s *Server) Original() (source originals.Source, ok bool) {
 	source.Name = "the original of " + s.spec.Name
 	source.Remedy = fmt.Sprintf("give the program and commands such as --setup the URL of the copy, {%s}", s.spec.Name)
-	switch u := s.upstream.(type) {
-	case redisServer:
-		source.Take = func(ctx context.Context) (originals.Fingerprint, error) { return rediscopy.Fingerprint(ctx, u.address) }
-	case *databaseServer:
-		source.Take = func(ctx context.Context) (originals.Fingerprint, error) { return s.fingerprint(ctx, u.source) }
+	if redis, isRedis := s.upstream.(redisServer); isRedis {
+		source.Take = func(ctx context.Context) (originals.Fingerprint, error) {
+			return rediscopy.Fingerprint(ctx, redis.address)
+		}
+	} else if s.guard != nil {
+		source.Take = s.guard.fingerprint
 	}
 	return source, source.Take != nil
 }
 
-func (s *Server) fingerprint(ctx context.Context, db database.Database) (originals.Fingerprint, error) {
-	s.ownSessions.Add(1)
-	tables, err := db.Fingerprint(ctx)
+// fingerprint works between two looks, and counts its session. Otherwise the guard would take that for another client.
+func (g *guard) fingerprint(ctx context.Context) (originals.Fingerprint, error) {
+	g.looking.Lock()
+	defer g.looking.Unlock()
+	tables, err := g.source.Fingerprint(ctx)
 	if err != nil {
-		s.ownSessions.Add(-1) // there may have been none
 		return nil, err
 	}
+	g.known++
 	all := originals.Fingerprint{}
 	for name, version := range tables {
 		all[fmt.Sprintf("table %q", name)] = version

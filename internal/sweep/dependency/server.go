@@ -12,7 +12,6 @@ import (
 	"slices"
 	"strconv"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency/address"
@@ -77,7 +76,6 @@ type Server struct {
 	isOfRun   bool
 
 	sharedWarning string
-	ownSessions   atomic.Int64 // see guard
 
 	mu       sync.Mutex
 	closeErr error // of the servers of runs
