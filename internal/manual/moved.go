@@ -112,6 +112,14 @@ var moved = map[string]string{
 	"database-copies#past-the-proxy":                        "real-data#past-the-proxy",
 	"database-copies#how-the-sweep-notices":                 "real-data#how-the-sweep-notices",
 	"database-copies#a-role-that-cannot-reach-the-original": "real-data#a-role-that-cannot-reach-the-original",
+
+	"tools":                       "apis#admin-tools",
+	"embedding":                   "http#tests-in-any-language",
+	"embedding#start":             "http#start-the-broker",
+	"embedding#before-each-test":  "http#before-each-test",
+	"embedding#after-each-test":   "http#after-each-test",
+	"embedding#under-a-sweep":     "http#under-a-sweep",
+	"embedding#a-sweep-in-a-test": "http#a-sweep-in-a-test",
 }
 
 // outside has the pages of earlier releases whose text is no longer in the binary, each with what is printed in its place.
