@@ -41,7 +41,7 @@ A service gets its records with --input, and ends when it has handled them. The
 fault action kill ends the program at a request, and starts it again.
 
 A test in any language can start it with --ready json --exit-on-eof, and then use
-the HTTP API: see fencepost docs embedding.
+the HTTP API: see fencepost docs http.
 
 The manual is in this binary. To list its pages, run: fencepost docs
 
