@@ -33,6 +33,7 @@ func TestPage(t *testing.T) {
 		{"batches", testBatches},
 		{"1000 batches", testManyBatches},
 		{"picture of a finding", testFindingPicture},
+		{"picture without events", testPictureWithoutEvents},
 		{"picture of a retry", testRetryPicture},
 		{"producers", testProducers},
 		{"records", testReadAndWrite},
@@ -252,6 +253,24 @@ func testFindingPicture(t *testing.T, b *browser) {
 		}
 		at += found
 	}
+	checkConsole(t, b)
+}
+
+// The page draws a finding before its events arrive, and after the broker has dropped them.
+func testPictureWithoutEvents(t *testing.T, b *browser) {
+	h := newHarness(t)
+	h.addRule(loseEveryAck)
+	h.produce(batch{topic: "orders", records: 29})
+	h.produce(batch{topic: "orders", records: 29})
+	b.visitServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path == "/events" {
+			r.URL.RawQuery = "since=2"
+		}
+		h.server.handler.ServeHTTP(w, r)
+	}))
+	t.Cleanup(func() { h.server.Shutdown(t.Context()) }) //nolint:errcheck // only event streams are open
+	b.await(`document.getElementById("open-topics").innerText.includes("This is the first of these 29 records.")`)
+	b.await(pictureText("#open-topics") + `.includes("The producer sends a batch with this record.")`)
 	checkConsole(t, b)
 }
 

@@ -31,7 +31,11 @@ func shortName(command []string) string {
 	for len(command) > 1 && (baseName(command[0]) == "env" && !strings.HasPrefix(command[1], "-") || strings.Contains(command[0], "=")) {
 		command = command[1:]
 	}
-	name := []rune(text.Printable(strings.Join(append([]string{baseName(command[0])}, namingArguments(command)...), " ")))
+	return cutName(strings.Join(append([]string{baseName(command[0])}, namingArguments(command)...), " "))
+}
+
+func cutName(whole string) string {
+	name := []rune(text.Printable(whole))
 	if len(name) > maxName {
 		return string(name[:maxName]) + "..."
 	}
@@ -80,8 +84,12 @@ func typedName(r *result.Result) string {
 	if len(r.Command) != 3 || !slices.Equal(r.Command[:2], []string{"sh", "-c"}) {
 		return program(r)
 	}
-	if line := strings.TrimSpace(r.Command[2]); utf8.RuneCountInString(line) <= maxName {
+	line := strings.TrimSpace(r.Command[2])
+	if utf8.RuneCountInString(line) <= maxName {
 		return text.Printable(line)
 	}
-	return shortName(strings.Fields(r.Command[2]))
+	if strings.ContainsAny(line, "|;") || strings.Contains(line, "&&") {
+		return cutName(line) // the first program need not be the one under test, as in: seq 3 | kcat
+	}
+	return shortName(strings.Fields(line))
 }

@@ -44,3 +44,11 @@ func TestJUnitNamesOfLongCommands(t *testing.T) {
 		t.Errorf("want names that are equal only for one command: %q, %q, %q", a, b, again)
 	}
 }
+
+func TestNameOfPipeline(t *testing.T) {
+	r := results()["green"]
+	r.Command = []string{"sh", "-c", "seq 3 | kcat -P -E -b $KAFKA_BOOTSTRAP_SERVERS -t orders -X linger.ms=500"}
+	if got, want := typedName(r), "seq 3 | kcat -P -E -b $KAFKA_BOOTSTRAP_SERVERS -t ..."; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

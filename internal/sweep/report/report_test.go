@@ -201,3 +201,13 @@ PASSED in 14 s, with 1 untested part and only some of the faults: no record was 
 		t.Errorf("got:\n%s\nwant the end:%s", got, want)
 	}
 }
+
+func TestPageHasAdviceOnce(t *testing.T) {
+	r := zombie()
+	r.Findings[0].Advice = "turn on idempotence"
+	r.Findings[0].Verdict = "orders is not exactly once\n    to do: turn on idempotence"
+	page := written(t, r, HTML, false)
+	if n := strings.Count(page, "turn on idempotence"); n != 1 || !strings.Contains(page, "orders is not exactly once") {
+		t.Errorf("want the verdict, and its advice once; got it %d times", n)
+	}
+}

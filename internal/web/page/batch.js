@@ -51,7 +51,7 @@ function eventOf(topic, c, earlier) {
   const isSilent = ["connection_closed", "dropped", "not_requested"].includes(c.response);
   const outcome = c.offset >= 0 ? (earlier.some((e) => e.result.base_offset === c.offset) ? "duplicate" : "accepted") : isSilent ? "not_received" : "rejected";
   return {
-    ...c, kind: "batch", topic, first_sequence: c.sequence, last_sequence: c.sequence, records: 1, rules: c.rule ? [c.rule] : [],
+    ...c, kind: "batch", topic, first_sequence: c.sequence, last_sequence: c.sequence, records: 1, isPartOfBatch: true, rules: c.rule ? [c.rule] : [],
     result: { outcome, base_offset: c.offset, reason: c.response },
     response: { status: isSilent ? c.response : "returned", code: isSilent || c.response === "success" ? 0 : -1, error: c.response },
   };

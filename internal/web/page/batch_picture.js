@@ -22,7 +22,7 @@ function broker(e, i, events, known) {
   return el("div", { class: "broker" },
     el("p", {}, el("span", { class: `tag ${color}` }, word), " ", sentence),
     isOther && el("small", {}, `This is broker ${e.node}.`),
-    !isNonidempotent(e) && e.result.outcome !== "not_received" && [
+    !e.isPartOfBatch && !isNonidempotent(e) && e.result.outcome !== "not_received" && [
       el("p", { class: "hint" }, "It remembers the last five batches of the producer, by their sequence numbers:"),
       boxes(remembered(e, known), e.first_sequence, `The batches of producer ${e.producer_id} that the broker remembers`),
     ]);

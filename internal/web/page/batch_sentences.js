@@ -23,7 +23,7 @@ const isRetry = (e, before) => keyOf(e) === keyOf(before) || isNonidempotent(e) 
 export function sending(e, before) {
   const they = choose(e, "it has", "they have");
   const numbers = isNonidempotent(e) ? `Idempotence is off: ${they} no ${choose(e, "sequence number", "sequence numbers")}.` : `Idempotence is on: ${they} the ${sequences(e)}.`;
-  if (!before) return ["", `The producer sends ${plural(e.records, "record")}.`, numbers];
+  if (!before) return ["", `The producer sends ${e.isPartOfBatch ? "a batch with this record" : plural(e.records, "record")}.`, numbers];
   const them = choose(e, "it", "them");
   if (isRetry(e, before)) return [cause(before), `So it sends ${them} again.`, isNonidempotent(e) ? "" : `The ${choose(e, "sequence number is", "sequence numbers are")} the same.`];
   const change = isNonidempotent(e) ? numbers

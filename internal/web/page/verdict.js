@@ -84,7 +84,7 @@ function pictureOf(topic, f) {
   const events = attemptsOf(topic, f.copies);
   const isVisible = ["missing", "duplicated", "probably_duplicated", "unconfirmed"].includes(f.kind);
   return [
-    f.records > events[0].records && el("p", { class: "hint" }, `This is the batch of the first of these ${f.records} records.`),
+    f.records > events[0].records && el("p", { class: "hint" }, `This is ${events[0].isPartOfBatch ? "" : "the batch of "}the first of these ${f.records} records.`),
     picture(events, { problem: isVisible ? "" : f.text }), recordsOf(events),
   ];
 }
