@@ -102,16 +102,17 @@ func helpText(cmd *cobra.Command, width int) string {
 	if cmd.HasExample() {
 		h.WriteString("\nExamples:\n" + cmd.Example + "\n")
 	}
-	if cmd.HasAvailableSubCommands() {
-		h.WriteString("\nCommands:\n")
-	}
-	for _, sub := range cmd.Commands() {
-		if sub.IsAvailableCommand() {
+	for _, section := range commandSections(cmd) {
+		h.WriteString("\n" + section.title + ":\n")
+		for _, sub := range section.commands {
 			h.row(sub.Name(), sub.Short, commandColumn)
 		}
 	}
 	for _, section := range flagSections(cmd.Flags()) {
 		h.section(section)
+	}
+	if strings.Count(h.String(), "\n") > screenRows {
+		h.WriteString("\n" + cmd.CommandPath() + " -h is shorter.\n")
 	}
 	return h.String()
 }

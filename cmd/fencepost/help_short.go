@@ -57,8 +57,8 @@ func printShortHelp(cmd *cobra.Command, _ []string) {
 		h.wrap("Usage: ", cmd.UseLine())
 	}
 	var commands []string
-	for _, sub := range cmd.Commands() {
-		if sub.IsAvailableCommand() {
+	for _, section := range commandSections(cmd) {
+		for _, sub := range section.commands {
 			commands = append(commands, sub.Name())
 		}
 	}

@@ -102,3 +102,19 @@ func TestShortHelp(t *testing.T) {
 		}
 	}
 }
+
+func TestHelpGroupsCommands(t *testing.T) {
+	help := outputOf(t, "--help")
+	if !regexp.MustCompile(`\nTest a program:\n  demo .*\n  init .*\n  sweep `).MatchString(help) {
+		t.Errorf("want demo, init and sweep in one group:\n%s", help)
+	}
+	if strings.Contains(help, "\nCommands:\n") {
+		t.Errorf("a command is missing in commandGroups:\n%s", help)
+	}
+	if !strings.HasSuffix(help, "\nfencepost -h is shorter.\n") {
+		t.Errorf("want -h in the last line:\n%s", help)
+	}
+	if short := outputOf(t, "version", "--help"); strings.Contains(short, "shorter") {
+		t.Errorf("-h prints the same:\n%s", short)
+	}
+}

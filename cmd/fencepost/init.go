@@ -34,10 +34,8 @@ the program, without input and on copies of its databases, to learn its topics a
 addresses. The last line says whether a start with the new file has worked.
 
 On Linux it confines the program, which then reaches only those copies, the run's
-broker, and the servers that you allow with --may-connect. Where that is not
-possible, it does not start the program if a database would have no copy, or if a
-setting names another host, which may be production. It starts no container of
-the compose file, and overwrites only its own .fencepost/env.
+broker, and the servers that you allow with --may-connect. For other systems, see
+fencepost docs real-data.
 
 Exit codes:
   0  the file is written

@@ -25,25 +25,8 @@ func newRoot() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "fencepost [flags] [-- PROGRAM ARG...]",
 		Short: "A Kafka broker for tests that loses acknowledgements and checks that every record is written exactly once",
-		Long: `Fencepost is a Kafka broker for tests. It drops responses, closes connections and
-returns errors on request, and reports whether every record was written exactly
-once.
-
-Without a program it serves until you press Ctrl-C, and then prints the report.
-
-With a program it uses free ports, runs the program, and prints the report to
-standard error. The program finds the broker in KAFKA_BOOTSTRAP_SERVERS and the
-HTTP API in FENCEPOST_HTTP. With --tls auto, KAFKA_SSL_CA_LOCATION is the file with
-the CA certificate. FENCEPOST_RUN is different in each run, for the names of topics
-and groups.
-
-A service gets its records with --input, and ends when it has handled them. The
-fault action kill ends the program at a request, and starts it again.
-
-A test in any language can start it with --ready json --exit-on-eof, and then use
-the HTTP API: see fencepost docs http.
-
-The manual is in this binary. To list its pages, run: fencepost docs
+		Long: `A program after -- finds the broker in KAFKA_BOOTSTRAP_SERVERS. When the program
+ends, or at Ctrl-C, a report says whether every record was written exactly once.
 
 Exit codes:
   0  every record was written exactly once, or as --expect says, and every fault rule fired

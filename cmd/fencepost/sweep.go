@@ -58,7 +58,7 @@ with fencepost docs quickstart.
 Exit codes:
   0  no cell breaks
   1  a cell breaks or could not run, a note is forbidden, or the sweep was interrupted
-  2  invalid flags, the program fails without faults, or it survives a kill, as in a container`,
+  2  invalid flags; or the program fails without faults, survives a kill as in a container, is seen to write to your original database, or is refused that database or another broker`,
 		Example: `  fencepost sweep --input orders=orders.jsonl \
     --dependency DATABASE_URL=postgres://localhost/billing -- ./billing
   fencepost sweep --requests orders.http \

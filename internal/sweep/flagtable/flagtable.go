@@ -73,7 +73,7 @@ func (v *Values) Flags() []Flag {
 
 		{Name: "dependency", Group: Dependencies, Field: &v.Dependencies, Single: true, Path: afterStub, Absolute: true, ByName: true, Usage: "put a proxy in front of a database or an API, as `NAME=URL`; the program finds the proxy's URL in the variable NAME. NAME alone takes the URL from that variable; repeatable"},
 		{Name: "confine", Group: Dependencies, Field: &v.Confine, Usage: "let the program reach only the servers of its run; needs Linux"},
-		{Name: "confine-sockets", Group: Dependencies, Field: &v.ConfineSockets, Usage: "with --confine, also refuse unknown unix sockets"},
+		{Name: "confine-sockets", Group: Dependencies, Field: &v.ConfineSockets, Usage: "with --confine, also keep the program from unknown unix sockets"},
 		{Name: "may-connect", Group: Dependencies, Field: &v.MayConnect, Usage: "with --confine, also allow `ADDRESS`: HOST:PORT, or the path of a unix socket; repeatable"},
 		{Name: "calls", Group: Dependencies, Field: &v.Calls, Single: true, Usage: "check that the program's HTTP calls that match `PATTERN`, such as 'POST /charges', are neither lost nor repeated; repeatable"},
 		{Name: "calls-key", Group: Dependencies, Field: &v.CallsKey, Single: true, Usage: "calls with the same `HEADER` count once (default: Idempotency-Key)"},
