@@ -108,15 +108,11 @@ func tell(cmd *cobra.Command, format string, args ...any) {
 
 // create writes the file unless it exists. It leaves no partial file.
 func (f *saveFlags) create(content []byte) error {
-	file, err := os.OpenFile(f.file, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
+	err := text.CreateFile(f.file, content)
 	if errors.Is(err, os.ErrExist) {
 		return fmt.Errorf("--save: %s exists already: remove it, or name another file", f.file)
 	} else if err != nil {
 		return fmt.Errorf("--save: %w", err)
-	}
-	_, err = file.Write(content)
-	if err = errors.Join(err, file.Close()); err != nil {
-		return fmt.Errorf("--save: %w", errors.Join(err, os.Remove(f.file)))
 	}
 	return nil
 }

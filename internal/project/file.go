@@ -55,14 +55,11 @@ func createFile(path, content string) error {
 	if old, err := text.ReadFile(path, int64(len(content))); err == nil && string(old) == content {
 		return nil
 	}
-	file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
+	err := text.CreateFile(path, []byte(content))
 	if errors.Is(err, os.ErrExist) {
 		return fmt.Errorf("%s exists already: remove it to begin again", path)
-	} else if err != nil {
-		return err
 	}
-	_, err = file.WriteString(content)
-	return errors.Join(err, file.Close())
+	return err
 }
 
 // Scenario returns the content of the file.

@@ -48,7 +48,7 @@ func (b *Baseline) FindKinds(x, y *recording.Recording) {
 // countEqual returns how many records of a topic have an equal one, if the topic has a single kind. Otherwise their kind is not known.
 func (b *Baseline) countEqual(all []kinds.Kind, topic string) (n int) {
 	x := b.Spec.Input.Index
-	if len(lists.Filter(all, func(k kinds.Kind) bool { return x.Input(k.Unit).Topic == topic })) > 1 {
+	if lists.Count(all, func(k kinds.Kind) bool { return x.Input(k.Unit).Topic == topic }) > 1 {
 		return 0
 	}
 	for i := range x.Len() {

@@ -84,11 +84,8 @@ func (r *Reference) compareArrays(sink string, rows []Record) (all []Difference)
 		}
 		got := ArraysIn(TableSink, r.rules.Clock, run.rows[id]...)
 		for _, a := range t.arrays {
-			kind, ids, hasOther := r.rules.Input.CompareElements(a.want[id], got[a.path], func(element string, s Subject) bool {
-				inRow, inTable := got[a.path][element]-a.want[id][element], inAllRows()[a.path][element]-a.inAllRows[element]
-				hasMoved := inRow*inTable <= 0 // as to another batch
-				return !hasMoved && IsOfOneRecord(s)
-			})
+			surplus := func(element string) int { return inAllRows()[a.path][element] - a.inAllRows[element] }
+			kind, ids, hasOther := r.rules.Input.CompareElements(a.want[id], got[a.path], surplus, IsOfOneRecord)
 			if hasOther || a.isLog && ids != nil {
 				all = append(all, Difference{WrongValue, sink, Subject{Input: NoInput, Field: a.path, Role: Unordered}})
 			}
@@ -139,7 +136,8 @@ func (r *Reference) repeatsInPooled(sink string, outputs []Record) (all []Differ
 	}
 	got := r.rules.pooledArrays(outputs)
 	for _, path := range slices.Sorted(maps.Keys(want)) {
-		kind, ids, hasOther := r.rules.Input.CompareElements(want[path], got[path], func(string, Subject) bool { return true })
+		surplus := func(element string) int { return got[path][element] - want[path][element] }
+		kind, ids, hasOther := r.rules.Input.CompareElements(want[path], got[path], surplus, AnyID)
 		if kind != Duplicated || ids == nil || hasOther {
 			return nil // any repeat may be in a summary, such as the first and the last order of a batch of one
 		}

@@ -103,8 +103,9 @@ func (e Elements) beyond(other Elements) (all []string) {
 }
 
 // CompareElements returns the ids of the input that an array has lost or has duplicated, and which of the two.
-// hasOther reports whether it differs in any other way, also in an element for which counts reports false.
-func (x *Index) CompareElements(want, got Elements, counts func(element string, id Subject) bool) (kind Kind, ids []Subject, hasOther bool) {
+// hasOther reports whether it differs in any other way, also in an id that has only moved to another row, or for which counts reports false.
+// surplus returns how much more often the whole sink has an element than without faults.
+func (x *Index) CompareElements(want, got Elements, surplus func(element string) int, counts func(id Subject) bool) (kind Kind, ids []Subject, hasOther bool) {
 	gone, added := want.beyond(got), got.beyond(want)
 	if gone != nil && added != nil { // as in a list of the last ten orders
 		return "", nil, true
@@ -113,8 +114,13 @@ func (x *Index) CompareElements(want, got Elements, counts func(element string, 
 	if gone == nil {
 		kind = Duplicated
 	}
+	hasMoved := func(element string) bool { // as to another batch, or to the list of another worker
+		return (got[element]-want[element])*surplus(element) <= 0
+	}
 	for _, element := range slices.Concat(gone, added) {
-		if id, ok := x.idIn(element); ok && want[element] > 0 && counts(element, id) {
+		id, isID := x.idIn(element)
+		isUsualID := isID && want[element] > 0
+		if isUsualID && counts(id) && !hasMoved(element) {
 			ids = append(ids, id)
 		} else {
 			hasOther = true
@@ -122,6 +128,9 @@ func (x *Index) CompareElements(want, got Elements, counts func(element string, 
 	}
 	return kind, ids, hasOther
 }
+
+// AnyID lets CompareElements count all ids.
+func AnyID(Subject) bool { return true }
 
 // idIn returns the word by which an element names one input record, or else several: the id of an order with two events.
 func (x *Index) idIn(element string) (_ Subject, ok bool) {

@@ -84,13 +84,13 @@ func joinCells(row *Record, columns []Column) string {
 
 // countPositions returns the number of columns whose values look like offsets or sequence numbers.
 func countPositions(columns []Column, rows []Record) int {
-	return len(lists.Filter(columns, func(c Column) bool {
+	return lists.Count(columns, func(c Column) bool {
 		values := make([]string, len(rows))
 		for i := range rows {
 			values[i] = string(cell(&rows[i], c.Name))
 		}
 		return len(rows) > 0 && arePositions(distinctOf(values))
-	}))
+	})
 }
 
 // A table expects the words of the input in some columns, and values in others.
@@ -146,7 +146,7 @@ func (r *Rules) expectTable(s *Sink, columns []Column, a, b []Record) (e expecta
 		t.words, problem = r.expectWords(asText(a, t.labels), asText(b, t.labels), len(early) == 0)
 	}
 	if !r.OnlyWords {
-		t.values, s.Values, s.Positions = v, v.names(), countPositions(v.amounts, a)+len(lists.Filter(columns, Column.isLink))
+		t.values, s.Values, s.Positions = v, v.names(), countPositions(v.amounts, a)+lists.Count(columns, Column.isLink)
 	}
 	switch {
 	case t.words != nil:

@@ -34,7 +34,7 @@ func midPollCells(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
 		t = firstOfEachDependency(profile, calls)[0]
 		ofRecord := profile.CallsTo(t.API)
 		t.Action = cell.Action(ofRecord.Kind.Failure())
-		t.Point.Call.Nth += len(lists.Filter(ofRecord.Points, func(at dependency.Point) bool { return at.Shape == t.Point.Call.Shape }))
+		t.Point.Call.Nth += lists.Count(ofRecord.Points, func(at dependency.Point) bool { return at.Shape == t.Point.Call.Shape })
 	} else if produces(profile) {
 		t = profile.ProduceTarget().Trial(cell.Before, faultMidPoll, cell.Action(ended.FatalError.Produce), ended.FirstRequest).AtNth(2)
 	} else {

@@ -103,7 +103,7 @@ func hasOnlyMarks(all []compare.Sink, table string) bool {
 func wasStored(r *recording.Recording, run *story.Run, b *baseline.Baseline, f compare.Finding) bool {
 	missing := f.Differences()
 	stored := func(p *story.Path) int { // the cleanup may run during the work on any record
-		return len(lists.Filter(p.Steps, func(s story.Step) bool { return s.ChangedSink() && !s.Access().DeletesFrom(phrase.UserName(f.Sink)) }))
+		return lists.Count(p.Steps, func(s story.Step) bool { return s.ChangedSink() && !s.Access().DeletesFrom(phrase.UserName(f.Sink)) })
 	}
 	return lists.Every(missing[:min(len(missing), cause.MaxSuspects)], func(d compare.Difference) bool {
 		e := evidenceAbout(r, run, b, d)

@@ -106,7 +106,7 @@ func (end *endState) bestAssessment(all []*baseline.Expected) assessment {
 		return rows
 	}
 	undecided := func(p assessment) int {
-		return len(lists.Filter(p.excused, func(g excused) bool { return g.outcome == cell.Undecided }))
+		return lists.Count(p.excused, func(g excused) bool { return g.outcome == cell.Undecided })
 	}
 	return slices.MinFunc(assessments, func(a, b assessment) int {
 		return cmp.Or(breakingRows(a)-breakingRows(b), undecided(a)-undecided(b), a.Wrong-b.Wrong)

@@ -111,11 +111,8 @@ func (l *Comparer) surplusElements(sink string, missing, unexpected []string) ma
 // wrongArray describes an array with other elements. It leaves them out, because they may be whole documents.
 func (l *Comparer) wrongArray(path, got, want string, surplus compare.Elements) compare.Subject {
 	s := compare.Subject{Input: compare.NoInput, Field: path, Role: compare.Unordered}
-	before, now := splitElements(want), splitElements(got)
-	isNoMove := func(element string, _ compare.Subject) bool { // as to the list of another worker
-		return (now[element]-before[element])*surplus[element] > 0
-	}
-	if kind, ids, _ := l.requests.CompareElements(before, now, isNoMove); ids != nil {
+	inAllRows := func(element string) int { return surplus[element] }
+	if kind, ids, _ := l.requests.CompareElements(splitElements(want), splitElements(got), inAllRows, compare.AnyID); ids != nil {
 		s.Role, s.Name, s.Means = compare.Listed, ids[0].Name, kind
 	}
 	return s

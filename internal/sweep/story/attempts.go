@@ -89,7 +89,7 @@ func (a Attempts) Deciding() (first, again *Step) {
 		if s.Kind != trace.Called || s.Fault != "" || s.isBoundary() {
 			continue
 		}
-		nth, earlier := len(lists.Filter(a.Last[:i], s.IsLike)), lists.Filter(a.First, s.IsLike)
+		nth, earlier := lists.Count(a.Last[:i], s.IsLike), lists.Filter(a.First, s.IsLike)
 		if nth >= len(earlier) || !earlier[nth].Applied {
 			continue
 		}

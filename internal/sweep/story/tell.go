@@ -60,14 +60,15 @@ func Tell(record, output string, usual, faulty *Path, harm Harm) *Story {
 	showsBoundaries := boundariesDecide(usual, faulty)
 	left, right := withoutEnd(usual.lines(showsBoundaries), false), withoutEnd(faulty.lines(showsBoundaries), isLost)
 	if _, again := faulty.Attempts(usual).Deciding(); again != nil && isLost {
-		markStep(right, again, markDiffers)
+		markSteps(right, markDiffers, func(s *Step) bool { return s.Act == again.Act })
 	}
+	isCommit := func(s *Step) bool { return s.Role == Commit }
 	if usual.CommitsEarly() {
-		markEarlyCommit(left)
+		markSteps(left, markEarly, isCommit)
 	}
 	// A lost record may have no write at all. Then only the usual path shows that the commit comes first.
 	if faulty.CommitsEarly() || isLost && usual.CommitsEarly() {
-		markEarlyCommit(right)
+		markSteps(right, markEarly, isCommit)
 	}
 	rows := align(left, right)
 	isMarked := markHarm(rows, usual, faulty, harm)
@@ -94,9 +95,9 @@ func withOutput(rows []Row, output string, isLost bool) []Row {
 	return slices.Insert(rows, at, Row{usual, Line{Mark: markAgain}})
 }
 
-func markStep(lines []Line, step *Step, mark string) {
+func markSteps(lines []Line, mark string, applies func(*Step) bool) {
 	for i := range lines {
-		if lines[i].step.Act == step.Act {
+		if applies(lines[i].step) {
 			lines[i].Mark = mark
 		}
 	}
@@ -121,14 +122,6 @@ func withoutEnd(lines []Line, isLost bool) []Line {
 		}
 	}
 	return lines
-}
-
-func markEarlyCommit(lines []Line) {
-	for i := range lines {
-		if lines[i].step.Role == Commit {
-			lines[i].Mark = markEarly
-		}
-	}
 }
 
 // markHarm marks the writes that are missing, repeated or stale, and reports whether it has marked any.
