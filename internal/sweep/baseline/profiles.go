@@ -147,16 +147,15 @@ func addAct(s *cell.ProcessProfile, a *trace.Act, r *recording.Recording, produc
 	if a.Kind != trace.Committed {
 		return
 	}
-	api, _, _ := strings.Cut(a.Text, " ")
-	switch api {
-	case kmsg.OffsetCommit.Name():
-		s.Commits++
-	case kmsg.TxnOffsetCommit.Name():
+	switch {
+	case a.Acknowledges:
+		s.Acknowledges++
+	case a.Txn == trace.Inside:
 		s.TxnCommits++
-	case kmsg.EndTxn.Name():
+	case a.Txn == trace.Commits, a.Txn == trace.Aborts:
 		s.TxnEnds++
 	default:
-		s.Acknowledges++
+		s.Commits++
 	}
 }
 

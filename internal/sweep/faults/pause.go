@@ -74,7 +74,7 @@ func pauseForSecond(p *play.Player) {
 		return
 	}
 	s.Target.Pause()
-	s.Target.Note(trace.Paused, cell.Pause, "the program is paused, and its group removes it")
+	s.Target.NoteState(trace.Paused, cell.Pause, "paused, and its group removes it")
 	members := s.Snapshot().Current(s.Target.Number).Members
 	s.Kafka.RemoveMembers(members)
 	if v := s.Kafka.Trace.State(); v.IsShareConsumer() {
@@ -92,7 +92,7 @@ func pauseForSecond(p *play.Player) {
 		s.Outputs.Peek()
 		p.Rec.BeforeResume = s.Outputs.Look()
 	}
-	s.Target.Note(trace.Resumed, "", "the program goes on")
+	s.Target.NoteResumed()
 	s.Target.Resume()
 	if p.Trap != nil {
 		p.Trap.Release()

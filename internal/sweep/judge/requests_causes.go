@@ -118,7 +118,7 @@ func (end *endState) context(request int, d state.Difference) string {
 	}
 	for _, a := range end.rec.Acts {
 		if a.Kind == trace.Exited && a.Seconds >= end.rec.Requests.Exchanges[end.hit].Began {
-			facts = text.AppendNew(facts, strings.Replace(a.Text, "the program exits", phrase.NameOf(a.Process)+" exited", 1))
+			facts = text.AppendNew(facts, fmt.Sprintf("%s exited with code %d", phrase.NameOf(a.Process), a.ExitCode))
 		}
 	}
 	return strings.Join(facts, "; ")

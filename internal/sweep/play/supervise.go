@@ -2,7 +2,6 @@ package play
 
 import (
 	"slices"
-	"strconv"
 	"sync"
 	"time"
 
@@ -69,13 +68,11 @@ func (p *Player) supervise() bool {
 		p.Stage.Fail(p.exitError(in))
 	default:
 		r.ExitCode, r.Failures, r.Crashing = e.Code, e.Failures-1, in.Name
-		in.Note(trace.Exited, "", exitText(e.Code))
-		p.end(map[pace.Reaction]recording.Ending{pace.EndExited: recording.Exited, pace.EndCrashing: recording.Crashing, pace.EndStuck: recording.Stuck}[reaction], exitText(e.Code))
+		detail := in.NoteExit(e.Code)
+		p.end(map[pace.Reaction]recording.Ending{pace.EndExited: recording.Exited, pace.EndCrashing: recording.Crashing, pace.EndStuck: recording.Stuck}[reaction], detail)
 	}
 	return true
 }
-
-func exitText(code int) string { return "the program exits with code " + strconv.Itoa(code) }
 
 // Reasons for SIGTERM.
 const (
@@ -113,7 +110,7 @@ func (p *Player) terminateWithin(grace time.Duration, in *stage.Instance, fault,
 	killedAfter := in.Stop(grace).Round(time.Second)
 	if killedAfter > 0 && fault != "" {
 		p.Rec.KilledAfter = killedAfter
-		in.Note(trace.Killed, "", "the program is killed by the sweep "+killedAfter.String()+" later")
+		in.NoteState(trace.Killed, "", "killed by the sweep "+killedAfter.String()+" later")
 	}
 }
 
@@ -163,9 +160,9 @@ func (p *Player) bury(in *stage.Instance, pause time.Duration) {
 	switch in.Reap(); in.State() {
 	case lifecycle.Killed:
 		s.Sleep(pace.Tick) // so that the request comes first in the timeline
-		in.Note(trace.Killed, cell.Kill, "the program is killed")
+		in.NoteState(trace.Killed, cell.Kill, "killed")
 	case lifecycle.Exited:
-		in.Note(trace.Exited, "", exitText(in.ExitCode()))
+		in.NoteExit(in.ExitCode())
 	}
 	s.Sleep(pause) // meanwhile the broker reads what the program sent last
 	p.awaitDisconnect(in)

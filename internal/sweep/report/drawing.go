@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 )
@@ -86,9 +85,7 @@ func (d *drawing) laneOf(instance int) int {
 
 // add adds a row. server is the lane to which a request goes.
 func (d *drawing) add(s step, server int) {
-	if rest, isAboutIt := strings.CutPrefix(s.Text, "the program "); isAboutIt && s.Process != "" {
-		s.Text = s.Process + " " + rest
-	}
+	s.Text, _ = trace.NameProcess(s.Text, s.Process)
 	row := drawnStep{step: s, Side: "first"}
 	if s.Instance > 1 {
 		row.Side = "second"

@@ -74,9 +74,8 @@ func eventText(e trace.Event) string {
 	if e.Dependency != "" {
 		s = e.Dependency + ": " + s
 	}
-	if rest, isAboutIt := strings.CutPrefix(s, "the program "); e.Process != "" && isAboutIt {
-		s = e.Process + " " + rest
-	} else if e.Process != "" {
+	s, isNamed := trace.NameProcess(s, e.Process)
+	if !isNamed && e.Process != "" {
 		s = e.Process + ": " + s
 	}
 	if f := e.Fate(); f != "" {

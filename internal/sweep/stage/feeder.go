@@ -128,13 +128,21 @@ type outgoing struct {
 	input int // its index, or compare.NoInput
 }
 
+// A remark says what is special about some input.
+type remark struct {
+	fault  string
+	suffix string // follows the names of the records in the timeline
+	brief  string // see trace.Act
+}
+
 // take returns the next records until there are n, and notes them in the timeline.
-func (f *Feeder) take(n int, fault, remark string) (all []outgoing) {
+func (f *Feeder) take(n int, r remark) (all []outgoing) {
 	if n = min(n, f.end); f.fed >= n || f.status.Err() != nil {
 		return nil
 	}
 	f.times = append(f.times, slices.Repeat([]float64{f.kafka.Trace.Seconds(time.Now())}, n-f.fed)...)
-	f.kafka.Trace.Note(trace.Event{Kind: trace.Fed, Fault: fault, Text: "input: " + f.config.Input.Describe(f.fed, n) + remark})
+	e := trace.Event{Kind: trace.Fed, Fault: r.fault, Text: "input: " + f.config.Input.Describe(f.fed, n) + r.suffix}
+	f.kafka.Trace.NoteAct(time.Now(), trace.Act{Event: e, Brief: r.brief})
 	for ; f.fed < n; f.fed++ {
 		p, at := outgoing{Record: f.config.Input.Records[f.fed], input: f.fed}, f.locations[f.fed].Partition
 		p.topic, p.Partition, p.Headers = at.Topic, at.Partition, slices.Clone(p.Headers)
@@ -158,7 +166,7 @@ func (f *Feeder) committed(p outgoing, offset int64) {
 }
 
 // Feed writes records until there are n.
-func (f *Feeder) Feed(n int) { f.write(f.take(n, "", "")) }
+func (f *Feeder) Feed(n int) { f.write(f.take(n, remark{})) }
 
 // FeedRest writes the records that are not written yet.
 func (f *Feeder) FeedRest() { f.Feed(f.config.Input.Len()) }
@@ -168,7 +176,7 @@ func (f *Feeder) FeedRest() { f.Feed(f.config.Input.Len()) }
 func (f *Feeder) FeedBackwards(between func()) {
 	var order []trace.Partition
 	byPartition := make(map[trace.Partition][]outgoing)
-	for _, p := range f.take(f.config.Input.Len(), "", "") {
+	for _, p := range f.take(f.config.Input.Len(), remark{}) {
 		at := f.locations[p.input].Partition
 		if byPartition[at] == nil {
 			order = append(order, at)
@@ -187,7 +195,7 @@ func (f *Feeder) FeedBackwards(between func()) {
 
 // FeedAround writes records until there are n, with one more record before the one with an index, in the partition of that.
 func (f *Feeder) FeedAround(n int, extra compare.Record, before int, fault, what string) {
-	all := f.take(n, fault, ", and among them "+what)
+	all := f.take(n, remark{fault: fault, suffix: ", and among them " + what, brief: "the input has " + what})
 	if i := slices.IndexFunc(all, func(p outgoing) bool { return p.input == before }); i >= 0 {
 		extra.Partition, extra.Timestamp = all[i].Partition, all[i].Timestamp
 		all = slices.Insert(all, i, outgoing{extra, all[i].topic, compare.NoInput})
@@ -251,13 +259,13 @@ const maxTransactions = 24
 
 // FeedCommitted writes the rest of the input in small transactions, whose markers leave gaps in the offsets.
 func (f *Feeder) FeedCommitted(fault string) {
-	all := f.take(f.config.Input.Len(), fault, ", in committed transactions")
+	all := f.take(f.config.Input.Len(), remark{fault: fault, suffix: ", in committed transactions", brief: "in committed transactions"})
 	f.transact(all, min(writeSize, max(1, len(all)/maxTransactions)), kgo.TryCommit, f.committed)
 }
 
 // FeedAborted writes the next record in a transaction, and aborts that.
 func (f *Feeder) FeedAborted(fault string) {
-	f.transact(f.take(f.fed+1, fault, " in a transaction that is aborted"), 1, kgo.TryAbort, f.stored)
+	f.transact(f.take(f.fed+1, remark{fault: fault, suffix: " in a transaction that is aborted"}), 1, kgo.TryAbort, f.stored)
 }
 
 func (f *Feeder) transact(all []outgoing, size int, end kgo.TransactionEndTry, done func(outgoing, int64)) {

@@ -64,7 +64,31 @@ func (in *Instance) Output() string {
 
 // Note adds an event of the instance to the timeline. fault is "" unless the event is the fault of a cell.
 func (in *Instance) Note(kind trace.Kind, fault, text string) {
-	in.kafka.Trace.Note(trace.Event{Kind: kind, Fault: fault, Text: text, Instance: in.Number})
+	in.noteAct(trace.Act{Event: trace.Event{Kind: kind, Fault: fault, Text: text}})
+}
+
+// NoteState is Note for what has become of the process, such as "killed".
+func (in *Instance) NoteState(kind trace.Kind, fault, state string) {
+	in.noteAct(trace.Act{Event: trace.Event{Kind: kind, Fault: fault, Text: trace.TheProgram + "is " + state}, Brief: state})
+}
+
+// NoteResumed adds the end of a pause to the timeline.
+func (in *Instance) NoteResumed() {
+	const brief = "goes on"
+	in.noteAct(trace.Act{Event: trace.Event{Kind: trace.Resumed, Text: trace.TheProgram + brief}, Brief: brief})
+}
+
+// NoteExit adds an exit to the timeline, and returns its text.
+func (in *Instance) NoteExit(code int) string {
+	brief := fmt.Sprint("exits with code ", code)
+	e := trace.Event{Kind: trace.Exited, Text: trace.TheProgram + brief}
+	in.noteAct(trace.Act{Event: e, Brief: brief, ExitCode: code})
+	return e.Text
+}
+
+func (in *Instance) noteAct(a trace.Act) {
+	a.Instance = in.Number
+	in.kafka.Trace.NoteAct(time.Now(), a)
 }
 
 // State returns the state now.
@@ -127,9 +151,9 @@ func (in *Instance) Start() {
 	in.watch, in.ports = cpuWatch{sampled: in.started}, portWatch{}
 	switch in.lives = append(in.lives, lifecycle.Life{Index: index}); {
 	case len(in.lives) > 1:
-		in.Note(trace.Started, "", "the program starts again")
+		in.Note(trace.Started, "", trace.TheProgram+"starts again")
 	case in.Number != trace.SecondInstance:
-		in.Note(trace.Started, "", "the program starts")
+		in.Note(trace.Started, "", trace.TheProgram+"starts")
 	default:
 		in.Note(trace.Started, "", "a second instance starts")
 	}
@@ -186,7 +210,7 @@ func (in *Instance) Resume() {
 // pauseFor is the fault action pause.
 func (in *Instance) pauseFor(d time.Duration) {
 	in.Pause()
-	in.Note(trace.Paused, "pause", "the program is paused for "+d.String())
+	in.NoteState(trace.Paused, "pause", "paused for "+d.String())
 	time.AfterFunc(d, in.Resume)
 }
 

@@ -1,6 +1,7 @@
 package story
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -27,8 +28,9 @@ type Line struct {
 	Mark  string `json:"mark,omitempty"`
 	Fault bool   `json:"fault,omitempty"` // the sweep has caused it
 
-	key  string // is equal for the same step in both runs
-	step *Step
+	key          string // is equal for the same step in both runs
+	step         *Step
+	isPastRecord bool // it ends with the start of a process that began to read after the record
 }
 
 // The marks.
@@ -117,7 +119,7 @@ func withoutEnd(lines []Line, isLost bool) []Line {
 		if s := lines[i].step; s.Kind == trace.Stopped && s.Instance == trace.SecondInstance {
 			return lines[:i]
 		}
-		if strings.HasSuffix(lines[i].Text, pastRecord) {
+		if lines[i].isPastRecord {
 			return lines[:i+1]
 		}
 	}
@@ -263,6 +265,7 @@ func (p *Path) nextLine(steps []Step, deliveries map[string]int) (l Line, used i
 		l.Text += ", and " + p.line(&steps[1], 0).Text
 		used = 2
 	}
+	l.isPastRecord = p.startsPastRecord(&steps[used-1])
 	return l, used
 }
 
@@ -358,14 +361,18 @@ func (p *Path) name(s *Step) string {
 		return s.Name()
 	case s.Kind == trace.Started:
 		return p.start(s)
-	case s.Kind == trace.Fed:
-		last := strings.TrimPrefix(strings.TrimSpace(s.Text[strings.LastIndex(s.Text, ", ")+1:]), "and ")
-		return strings.Replace(last, "among them", "the input has", 1)
 	}
-	return strings.TrimPrefix(strings.TrimPrefix(s.Text, "the program "), "is ")
+	return cmp.Or(s.Brief, s.Text)
 }
 
-const pastRecord = ", past this record"
+// startsPastRecord reports whether a step starts a process that began to read after the record.
+func (p *Path) startsPastRecord(s *Step) bool {
+	if s.Kind != trace.Started {
+		return false
+	}
+	at, isRead := p.state.Lives[s.Life].Positions[p.record.Partition]
+	return isRead && at.First > p.record.Offset
+}
 
 // start describes the start of a process, with the offset at which it began to read the record's partition.
 func (p *Path) start(s *Step) string {
@@ -377,8 +384,8 @@ func (p *Path) start(s *Step) string {
 	if !isRead {
 		return started
 	}
-	if at.First > p.record.Offset {
-		return fmt.Sprintf("%s at offset %d%s", started, at.First, pastRecord)
+	if p.startsPastRecord(s) {
+		return fmt.Sprintf("%s at offset %d, past this record", started, at.First)
 	}
 	return fmt.Sprintf("%s at offset %d", started, at.First)
 }

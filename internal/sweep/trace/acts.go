@@ -32,6 +32,10 @@ type Act struct {
 	Rows    *int  `json:",omitempty"` // that a statement has changed or returned
 	Answer  *bool `json:",omitempty"` // of a statement that has returned only true or false
 
+	Acknowledges bool   `json:",omitempty"` // the request has acknowledgements of a share group
+	ExitCode     int    `json:",omitempty"` // of a process that has exited
+	Brief        string `json:",omitempty"` // what a story says in place of Text, such as: killed
+
 	// Conn is the connection of a call, or the transactional id of a request.
 	Conn string  `json:",omitempty"`
 	Txn  TxnPart `json:",omitempty"`

@@ -102,6 +102,7 @@ func (t *Trace) acknowledgedLocked(x *exchange) Event {
 		t.commitLocked(x, map[reader]int64{{partition: tp}: slices.Min(append(slices.Collect(maps.Keys(progress.open)), progress.end))})
 	}
 	e.Text = "acknowledges " + list(texts)
+	x.act.Acknowledges = true
 	return e
 }
 

@@ -60,6 +60,17 @@ type Event struct {
 	Mark       string `json:"mark,omitempty"`       // why the event is the cause of a problem, such as: too early
 }
 
+// TheProgram begins the text of an event that is about a process.
+const TheProgram = "the program "
+
+// NameProcess puts the name of a process in place of TheProgram, and reports whether it has. The result is only for printing.
+func NameProcess(text, process string) (_ string, isNamed bool) {
+	if rest, isAboutIt := strings.CutPrefix(text, TheProgram); isAboutIt && process != "" {
+		return process + " " + rest, true
+	}
+	return text, false
+}
+
 // Fate says what became of a request, "" if nothing special.
 func (e Event) Fate() string {
 	switch {
