@@ -44,7 +44,7 @@ func (s *scheduler) failFailureRecords(ctx context.Context, b *baseline.Baseline
 	}
 	for i, p := range again.Problems {
 		if isLoss(p) {
-			again.Problems[i].Because = phrase.JoinClauses(p.Because, "the first write to "+phrase.PlaceList(sinks)+" failed, too, so nothing records the failure")
+			again.Problems[i].AddReason("the first write to " + phrase.PlaceList(sinks) + " failed, too, so nothing records the failure")
 		}
 	}
 	again.Seconds = first.Seconds

@@ -33,7 +33,7 @@ func (e *Evidence) tookForDone() *Cause {
 		return e.skippedAfter(markIn(a), a.Missing)
 	}
 	c := e.skippedAfter(mark, a.Missing)
-	c.Because = e.describeDeciding(first, again)
+	c.Because = phrase.Say(e.describeDeciding(first, again))
 	return c
 }
 

@@ -24,10 +24,10 @@ import (
 // A Cause is why a finding has come about. Its text names no number of records, because findings are grouped by it.
 type Cause struct {
 	Text    string
-	Because string  // what the program did at a dependency
-	Advice  string  // "" if the cause is unknown
-	Mistake Mistake // "" if the cause is unknown
-	Process string  // that has to change
+	Because phrase.Clauses // what the program did at a dependency
+	Advice  string         // "" if the cause is unknown
+	Mistake Mistake        // "" if the cause is unknown
+	Process string         // that has to change
 	Reach   Reach
 	Retries bool       // the advice leads to a retry, although not every cure of the Mistake does
 	Mark    string     // of the commit in the timeline
@@ -107,12 +107,12 @@ func (e *Evidence) withContext(c *Cause) *Cause {
 	if advice := e.adviceForFailedRemedy(); advice != "" && c.Mistake == CommitsPastFailure {
 		c.Advice, c.Reach = advice, WithFact
 	}
-	c.Because = phrase.JoinClauses(phrase.JoinClauses(e.atDependency(), e.staleRow()), c.Because)
+	c.Because = slices.Concat(e.atDependency(), phrase.Say(e.staleRow()), c.Because)
 	if e.Shown == compare.Lost && c.Mistake != "" { // the text of a wrong value has only its values and its record
-		c.Because = phrase.JoinClauses(c.Because, "that record: "+c.Text)
+		c.Because = c.Because.With(phrase.Clause{Text: "that record: " + c.Text})
 	}
 	if !e.wouldIgnoreHideBug(c) {
-		c.Because = phrase.JoinClauses(c.Because, e.offerIgnore())
+		c.Because = c.Because.With(e.offerIgnore())
 	}
 	fetch := e.Path.Find(func(s *story.Step) bool { return s.Role == story.Delivery })
 	if fetch != nil && c.Mistake != "" {
@@ -343,16 +343,17 @@ func (e *Evidence) isWrittenOnlyAtFirst() bool {
 	return true
 }
 
-// atDependency describes the fault of the cell if it has hit a call to a dependency, or returns "".
+// atDependency describes the fault of the cell if it has hit a call to a dependency, or returns nil.
 // For a duplicate, it also names the call that the program has repeated.
-func (e *Evidence) atDependency() string {
+func (e *Evidence) atDependency() phrase.Clauses {
 	points, number := e.Base.Profile.PointsOf(e.Rec.Cell)
 	if number == 0 {
-		return "" // the fault is at no call
+		return nil // the fault is at no call
 	}
+	moment := phrase.Clauses{}.With(phrase.Clause{Text: e.moment, IsMoment: true})
 	isWrittenAgain := e.IsRepeat() && e.Path != nil && e.Path.Written() > e.Usual.Written()
 	if !isWrittenAgain {
-		return e.moment
+		return moment
 	}
 	_, name := compare.SplitSink(e.Finding.Sink)
 	isSink := func(p dependency.Point) bool {
@@ -366,36 +367,36 @@ func (e *Evidence) atDependency() string {
 	}
 	for _, p := range points {
 		if p.Writes && isSink(p) {
-			return e.moment + ", and the program ran " + phrase.Quote(p.Text) + " again"
+			return phrase.Say(e.moment + ", and the program ran " + phrase.Quote(p.Text) + " again")
 		}
 	}
-	return e.moment
+	return moment
 }
 
-// offerIgnore suggests --ignore for a field or a table that may differ on purpose, which only the user knows. It returns "" if the flag is no remedy.
-func (e *Evidence) offerIgnore() string {
+// offerIgnore suggests --ignore for a field or a table that may differ on purpose, which only the user knows. The clause is empty if the flag is no remedy.
+func (e *Evidence) offerIgnore() phrase.Clause {
 	if e.IsOverwritten() || e.IsRetriedLate {
-		return "" // an old value has replaced a newer one
+		return phrase.Clause{} // an old value has replaced a newer one
 	}
 	if e.IsLoss() {
-		return ""
+		return phrase.Clause{}
 	}
 	if e.isOwn() {
-		return "if that field may differ, use " + phrase.IgnoreFlag(compare.FieldName(e.Finding.Sink, e.Finding.Subjects[0].Field))
+		return phrase.OfferIgnore("if that field may differ", compare.FieldName(e.Finding.Sink, e.Finding.Subjects[0].Field))
 	}
 	_, name := compare.SplitSink(e.Finding.Sink)
 	if e.Finding.Kind == compare.WrongValue {
 		s := e.Finding.Subjects[0]
-		flag, isAmount := phrase.IgnoreFlag(name+"."+s.Field), s.Excess != 0
+		column, isAmount := name+"."+s.Field, s.Excess != 0
 		if isAmount && (e.Reread || e.isShownByWrites()) { // such as accounts.revision
-			return "if that column only counts writes, use " + flag
+			return phrase.OfferIgnore("if that column only counts writes", column)
 		}
-		return "if that column may differ, use " + flag
+		return phrase.OfferIgnore("if that column may differ", column)
 	}
 	if e.sink == compare.TableSink && len(e.Base.Reference.Sinks()) > 1 { // such as audit_log; another output must be left to compare
-		return "if that table may differ, use " + phrase.IgnoreFlag(name)
+		return phrase.OfferIgnore("if that table may differ", name)
 	}
-	return ""
+	return phrase.Clause{}
 }
 
 // MarkCommit marks the event of a commit, which may be nil.

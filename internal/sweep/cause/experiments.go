@@ -16,7 +16,7 @@ import (
 func OnlyInMemory(b *baseline.Baseline, sink string) *Cause {
 	c := &Cause{
 		Text: "committed while the work for " + phrase.SinkName(sink) + " was only in memory", Mistake: ForgetsState,
-		Because: "a restart with SIGTERM damages that output even while the program is idle, so it keeps in memory what it has committed",
+		Because: phrase.Say("a restart with SIGTERM damages that output even while the program is idle, so it keeps in memory what it has committed"),
 		Advice:  "commit offsets only after the work of their records is stored, as when a window or a batch is written; or store that state, or build it again at each start",
 	}
 	if len(b.Spec.Input.Topics) > 1 {

@@ -36,7 +36,7 @@ func (e *Evidence) keptCache(run *story.Run) *Cause {
 	}
 	return &Cause{
 		Text: "another value in " + phrase.SinkName(e.Finding.Sink) + ", after partitions had come back from a second instance", Mistake: KeepsCache,
-		Because: "no write to " + phrase.SinkName(e.Finding.Sink) + " is missing or repeated, so the program has kept a cache through the rebalance",
+		Because: phrase.Say("no write to " + phrase.SinkName(e.Finding.Sink) + " is missing or repeated, so the program has kept a cache through the rebalance"),
 		Advice:  "clear the cache when partitions are revoked or assigned, or read the stored value for each record",
 	}
 }

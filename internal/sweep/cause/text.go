@@ -2,7 +2,6 @@ package cause
 
 import (
 	"fmt"
-	"strings"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
@@ -11,14 +10,22 @@ import (
 
 // ProblemText names the records of a finding, and their cause.
 func ProblemText(e *Evidence, cause string) string {
+	if records := BeforeCause(e); records != "" {
+		return records + cause
+	}
+	return firstWrongValue(e) + blamed(e) + otherWrongValues(e.Finding)
+}
+
+// BeforeCause returns the part of ProblemText that the cause follows, or "" if that text has wrong values in place of a cause.
+func BeforeCause(e *Evidence) string {
 	index, f := e.Base.Spec.Input.Index, e.Finding
 	if e.IsRetriedLate {
-		return fmt.Sprintf("%s was written after %s: %s", e.recordLabel(), phrase.RecordsText(index, f), cause)
+		return fmt.Sprintf("%s was written after %s: ", e.recordLabel(), phrase.RecordsText(index, f))
 	}
 	if f.Kind == compare.WrongValue {
-		return firstWrongValue(e) + blamed(e) + otherWrongValues(f)
+		return ""
 	}
-	return phrase.RecordsText(index, f) + ": " + cause
+	return phrase.RecordsText(index, f) + ": "
 }
 
 // WrongValues is ProblemText for a wrong value, without the record to blame.
@@ -27,8 +34,7 @@ func WrongValues(e *Evidence) string { return firstWrongValue(e) + otherWrongVal
 // firstWrongValue names the field, the row and both values of a finding's first wrong value.
 func firstWrongValue(e *Evidence) string {
 	f, s := e.Finding, e.Finding.Subjects[0]
-	row, _, _ := strings.Cut(s.Detail, " is ") // Detail names the row, and then has the values
-	values := s.Detail[len(row):]
+	row, values := s.Row, s.Values
 	if s.IsOwn { // the row is the output of one record, so name the record
 		s.Detail = "" // or else it follows that name
 		row = " of " + phrase.RecordsText(e.Base.Spec.Input.Index, &compare.Finding{Subjects: []compare.Subject{s}})

@@ -22,7 +22,7 @@ func TestDecidingStep(t *testing.T) {
 	fetch, commit := stepAt(0, story.Delivery), stepAt(5, story.Commit)
 	e := lostInvoice(takes(fetch, insert(1, "customers", 1), insert(1, "orders", 1), failed(sent(2)), fetch, insert(3, "customers", 1), insert(3, "orders", 0), commit))
 	c := e.tookForDone()
-	if !strings.HasSuffix(c.Text, `once "INSERT INTO orders" was stored`) || c.Because != `"INSERT INTO orders" returned 1 row at first, and then 0 rows` {
+	if !strings.HasSuffix(c.Text, `once "INSERT INTO orders" was stored`) || c.Because.String() != `"INSERT INTO orders" returned 1 row at first, and then 0 rows` {
 		t.Errorf("got %+v", c)
 	}
 }

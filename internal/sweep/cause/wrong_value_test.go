@@ -32,7 +32,7 @@ func TestDecidedByInput(t *testing.T) {
 func TestOfferIgnore(t *testing.T) {
 	reread, retriedLate := func(e *Evidence) { e.Reread = true }, func(e *Evidence) { e.IsRetriedLate = true }
 	revision, status := hasValues(wrong("revision", "3", "2")), hasValues(wrong("status", "VOID", "PAID"))
-	check(t, (*Evidence).offerIgnore, cases[string]{
+	check(t, func(e *Evidence) string { return e.offerIgnore().Text }, cases[string]{
 		"a number after a second delivery": {[]edit{revision, reread}, "if that column only counts writes, use --ignore ledger.revision"},
 		"a number":                         {[]edit{revision}, "if that column may differ, use --ignore ledger.revision"},
 		"a text after a second delivery":   {[]edit{status, reread}, "if that column may differ, use --ignore ledger.status"},

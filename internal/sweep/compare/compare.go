@@ -92,6 +92,8 @@ type Subject struct {
 
 	// Only a wrong value has these.
 	Field     string
+	Row       string // the words between the field and its values, such as ` of "cem"`
+	Values    string // the rest of Detail
 	Role      Role
 	Got, Want string       // "" for null
 	Excess    int          // 1 if an amount is too high, and -1 if it is too low

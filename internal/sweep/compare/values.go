@@ -282,7 +282,8 @@ func (v *values) subject(id string, c Column, want, got string) Subject {
 	} else if len(v.identity) == 0 {
 		of = ""
 	}
-	s := Subject{Name: id, Input: NoInput, Field: c.Name, Got: got, Want: want, Detail: fmt.Sprintf("%s is %s, and %s without faults", of, got, want)}
+	both := fmt.Sprintf(" is %s, and %s without faults", got, want)
+	s := Subject{Name: id, Input: NoInput, Field: c.Name, Got: got, Want: want, Row: of, Values: both, Detail: of + both}
 	if c.IsReference() {
 		s.Role = Pointer
 	}

@@ -240,11 +240,29 @@ var requestNames = map[string]string{
 // MomentOf says in words what happens in a cell. call is the statement or request at a dependency, or "".
 func MomentOf(c cell.Cell, call string) string {
 	moment, _ := TextsOf(c)
-	return fillIn(moment, c, call)
+	return fillIn(moment, c, targetOf(c, call))
 }
 
 // ClauseOf returns the text of MomentOf as a clause that can follow "when", such as "the program was killed after a Produce".
-func ClauseOf(c cell.Cell, call string) string {
+func ClauseOf(c cell.Cell, call string) string { return clauseAt(c, targetOf(c, story.Brief(call))) }
+
+// BriefClauseOf is ClauseOf with the name of the dependency in place of the call's text.
+func BriefClauseOf(c cell.Cell, call string) string {
+	if call == "" {
+		return ClauseOf(c, call)
+	}
+	return clauseAt(c, "a call to "+c.API)
+}
+
+// targetOf names the call that a cell hits, or else its request to Kafka.
+func targetOf(c cell.Cell, call string) string {
+	if call == "" {
+		return requestNames[c.API]
+	}
+	return phrase.Quote(call)
+}
+
+func clauseAt(c cell.Cell, target string) string {
 	moment, _ := TextsOf(c)
 	if f := Of(c); f.Verb != "" && moment == f.Moment {
 		moment = cell.TheProcess + " " + f.Verb + " " + moment
@@ -252,18 +270,15 @@ func ClauseOf(c cell.Cell, call string) string {
 	if c.Process != "" && !strings.Contains(moment, cell.TheProcess) {
 		moment += " (in " + cell.TheProcess + ")"
 	}
-	return fillIn(moment, c, story.Brief(call))
+	return fillIn(moment, c, target)
 }
 
 // fillIn puts the name of a cell's process into the text of a moment, and replaces {} with words such as "after a Produce".
-func fillIn(moment string, c cell.Cell, call string) string {
+func fillIn(moment string, c cell.Cell, target string) string {
 	if strings.Contains(moment, cell.TheProcess) {
 		moment = strings.ReplaceAll(moment, cell.TheProcess, phrase.NameOf(c.Process))
 	} else if c.Process != "" {
 		moment = c.Process + ": " + moment
 	}
-	if call != "" {
-		return strings.ReplaceAll(moment, "{}", c.Phase+" "+phrase.Quote(call))
-	}
-	return strings.ReplaceAll(moment, "{}", c.Phase+" "+requestNames[c.API])
+	return strings.ReplaceAll(moment, "{}", c.Phase+" "+target)
 }

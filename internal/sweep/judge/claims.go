@@ -11,7 +11,7 @@ import (
 // adviseOnClaim replaces the advice of a relay's problems if the relay has died while it had claimed a row of its outbox.
 // For example, the relay sets the status SENDING, is killed, and after its restart polls only for NEW.
 func adviseOnClaim(problems []Problem, r *recording.Recording, b *baseline.Baseline) {
-	if len(problems) == 0 || stillLeased(r) != nil { // the claim has a time, and may still run out
+	if len(problems) == 0 || unexpiredLease(r) != nil { // the claim has a time, and may still run out
 		return
 	}
 	table, isClaimed := lease.ClaimedTable(b, r)
@@ -23,10 +23,10 @@ func adviseOnClaim(problems []Problem, r *recording.Recording, b *baseline.Basel
 	for i := range problems {
 		p := &problems[i]
 		switch {
-		case p.Mistake == cause.RelayDrops, p.Advice == waitsIn(table).Advice:
-			p.Advice = advice
+		case p.Mistake == cause.RelayDrops, p.waitsIn == table:
+			p.ReplaceAdvice(advice)
 		case p.Mistake == "" && p.Sink == phrase.UserName(table): // the record was sent, but its row stays at a status such as SENDING
-			p.Advice = advice
+			p.ReplaceAdvice(advice)
 		}
 	}
 }

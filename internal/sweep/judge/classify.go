@@ -1,6 +1,8 @@
 package judge
 
 import (
+	"time"
+
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/cause"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
@@ -86,29 +88,32 @@ func (c *classified) addByFate(short *shortfall.Shortfall, f compare.Finding, r 
 }
 
 // A doubt is why a missing record is not called lost, and what would decide it.
-type doubt struct{ Why, Advice string }
+type doubt struct {
+	Why, Advice string
+	waitsIn     string // see Problem
+}
 
 // The doubts that are the same in every run.
 var (
-	SilentGroup     = doubt{"but a group that reads it never commits, so it may still be waiting", "let each group commit its offsets"}
-	unfilledBatch   = doubt{"and not committed, also after a restart", "if the program writes only full batches, let it write the rest after some time"}
-	openTransaction = doubt{"but an open transaction hides a part of the outputs", "use --abort-transactions, or raise --timeout above the transaction's timeout"}
-	uncommittedPart = doubt{"but only in part, and the record is not committed", "let the program commit its offsets, so that a run shows when it is done with a record"}
-	storedElsewhere = doubt{"but stored elsewhere, and the program did not run to its end", "let the program get past what has stopped it, so that it can finish its work"}
+	SilentGroup     = doubt{Why: "but a group that reads it never commits, so it may still be waiting", Advice: "let each group commit its offsets"}
+	unfilledBatch   = doubt{Why: "and not committed, also after a restart", Advice: "if the program writes only full batches, let it write the rest after some time"}
+	uncommittedPart = doubt{Why: "but only in part, and the record is not committed", Advice: "let the program commit its offsets, so that a run shows when it is done with a record"}
+	storedElsewhere = doubt{Why: "but stored elsewhere, and the program did not run to its end", Advice: "let the program get past what has stopped it, so that it can finish its work"}
 )
 
 // doubtAbout returns why a run cannot tell whether a missing record is lost, or nil.
 func doubtAbout(short *shortfall.Shortfall, fate shortfall.Fate, f compare.Finding, r *recording.Recording, goal pace.Goal) *doubt {
-	if lease := stillLeased(r); lease != nil && !fate.IsGone() {
-		return &doubt{"but " + lease.why, lease.advice}
+	flags := short.Base.Spec
+	if lease := stillLeased(r, flags.Wait); lease != nil && !fate.IsGone() {
+		return &doubt{Why: "but " + lease.why, Advice: lease.advice}
 	}
 	isCompleted := r.Ending == recording.Completed
 	switch fate {
 	case shortfall.InTransit: // such as a row in an outbox, whose relay may only be slow
 		if f.Kind == compare.Waiting {
-			return waitsIn(f.Holder.Sink)
+			return waitsIn(f.Holder.Sink, flags.Wait)
 		}
-		return waitsIn(short.BehindIn)
+		return waitsIn(short.BehindIn, flags.Wait)
 	case shortfall.InBatch: // such as the last 2 of 12 records, if the program writes batches of 5
 		if isCompleted {
 			return &unfilledBatch
@@ -123,7 +128,7 @@ func doubtAbout(short *shortfall.Shortfall, fate shortfall.Fate, f compare.Findi
 	}
 	// The program has passed the record, but the run has ended early.
 	if r.Hidden {
-		return &openTransaction
+		return openTransaction(flags.AbortTransactions)
 	}
 	if fate == shortfall.Stored {
 		return &storedElsewhere
@@ -144,18 +149,28 @@ func doubtsAfterBadRecord(short *shortfall.Shortfall) []Problem {
 	}}
 }
 
+// openTransaction returns the doubt about outputs that cannot be read yet. abortsTransactions says that the command has that flag.
+func openTransaction(abortsTransactions bool) *doubt {
+	d := &doubt{Why: "but an open transaction hides a part of the outputs", Advice: "raise --timeout above the transaction's timeout"}
+	if !abortsTransactions {
+		d.Advice = "use --abort-transactions, or " + d.Advice
+	}
+	return d
+}
+
 // waitsIn returns the doubt about records that are still in an outbox or a retry topic when the run ends.
-func waitsIn(sink string) *doubt {
+func waitsIn(sink string, wait time.Duration) *doubt {
 	return &doubt{
-		"but records still wait in " + phrase.SinkName(sink) + ", through which they only pass without faults",
-		"find out why nothing takes them from " + phrase.SinkName(sink) + "; if that only takes longer, use --wait",
+		Why:     "but records still wait in " + phrase.SinkName(sink) + ", through which they only pass without faults",
+		Advice:  "find out why nothing takes them from " + phrase.SinkName(sink) + "; if that only takes longer, " + offerWait(wait),
+		waitsIn: sink,
 	}
 }
 
 func undecided(b *baseline.Baseline, f *compare.Finding, d doubt) Problem {
 	cause := phrase.MissingIn(f.Sink) + ", " + d.Why
 	return Problem{
-		Outcome: cell.Undecided, Sink: phrase.UserName(f.Sink), Records: f.Records, Names: NamesOf(f), Cause: cause, Advice: d.Advice,
+		Outcome: cell.Undecided, Sink: phrase.UserName(f.Sink), Records: f.Records, Names: NamesOf(f), Cause: cause, Advice: d.Advice, waitsIn: d.waitsIn,
 		Text: phrase.RecordsText(b.Spec.Input.Index, f) + ": " + cause,
 	}
 }

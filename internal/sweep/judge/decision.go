@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/cause"
@@ -44,11 +45,15 @@ type Decision struct {
 	Untried   []cell.Untried // the same
 	SideSinks []string       // the sinks outside the usual flow that the run has written to
 	Compared  bool           // the outcome is that of the comparison
+	HasAdvice bool           // Report says what to do
+
+	wait time.Duration // of --wait, for the advice of Explain
 }
 
 // Decide judges a run.
 func Decide(r *recording.Recording, b *baseline.Baseline, rules *Rules) *Decision {
 	decision := &Decision{Outcome: cell.ExactlyOnce, Events: slices.Clone(r.Events), Notes: slices.Concat(note.OfExpired(r), note.OfTeardown(r), note.OfSharedKey(r), note.OfExpiredKeys(r))}
+	decision.wait = b.Spec.Wait
 	switch {
 	case r.Error != "":
 		judgeError(decision, r, rules.IsLenient)
@@ -73,7 +78,6 @@ func Decide(r *recording.Recording, b *baseline.Baseline, rules *Rules) *Decisio
 		if b.Program.KeepsRunning() {
 			p.completeAdvice()
 		}
-		p.fitFlags(b.Spec)
 		if r.SharedKey != nil && p.Sink == r.SharedKey.Pattern {
 			p.Evidence = phrase.JoinClauses(note.OfSharedKey(r)[0].Text, p.Evidence)
 		}

@@ -29,6 +29,7 @@ func judgeEnded(decision *Decision, r *recording.Recording, b *baseline.Baseline
 		v = new(verdict.AfterFailure(*v))
 	}
 	decision.Report = strings.TrimSuffix(v.String(), "\n")
+	decision.HasAdvice = slices.ContainsFunc(v.Topics, hasAdvice)
 	if b.Compares() { // the comparison replaces the verdict, so ended.Judge has to judge only the exit
 		v = &verdict.Report{State: verdict.ExactlyOnce}
 	}
@@ -44,7 +45,7 @@ func judgeEnded(decision *Decision, r *recording.Recording, b *baseline.Baseline
 		decision.Report = strings.Join(append([]string{decision.Report}, r.Unfired...), "\n")
 		decision.Problems = ofOutputs
 	case outcome == cell.Hung:
-		decision.Report = "" // the verdict would call the records missing that were in flight when the sweep ended the program
+		decision.Report, decision.HasAdvice = "", false // the verdict would call the records missing that were in flight when the sweep ended the program
 		p.Text = "the sweep ended the program, so the records that it had not written yet are not judged"
 		if r.Failing != nil {
 			atError := hungAtError(r)
@@ -106,6 +107,10 @@ func adviceFor(r *recording.Recording, o cell.Outcome, v *verdict.Report, b *bas
 		}
 	}
 	return ""
+}
+
+func hasAdvice(t verdict.Topic) bool {
+	return slices.ContainsFunc(t.Findings, func(f verdict.Finding) bool { return f.Advice != "" })
 }
 
 func hasEqualRecords(t verdict.Topic) bool {

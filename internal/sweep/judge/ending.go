@@ -41,7 +41,7 @@ func problemsOfEnding(decision *Decision, r *recording.Recording, b *baseline.Ba
 		decision.Notes = append(decision.Notes, note.Note{Name: note.LowCommit, Text: "after a fault, the program's last commit is behind work that it has finished, " +
 			"so a restart repeats that work: commit up to the first unfinished record, and not the record that has finished last"})
 	case neededRestart:
-		return []Problem{stalled(r, b.Survey.Criteria.Strict)}
+		return []Problem{stalled(r, b.Survey.Criteria.Strict, b.Spec.Wait)}
 	}
 	return nil
 }
@@ -94,7 +94,7 @@ func commitsBehindWork(r *recording.Recording) bool {
 }
 
 // stalled is the problem of a program that has finished its work only after an extra restart.
-func stalled(r *recording.Recording, isStrict bool) Problem {
+func stalled(r *recording.Recording, isStrict bool, wait time.Duration) Problem {
 	p := Problem{
 		Outcome: cell.Stalled, Breaks: isStrict,
 		Text: fmt.Sprintf("the program ran on and did nothing for %s, until it was started again", r.Stalled.Round(time.Second)),
@@ -102,7 +102,7 @@ func stalled(r *recording.Recording, isStrict bool) Problem {
 	if r.Failing != nil {
 		p.Text = "the program did not get on until it was started again: " + r.Failing.String()
 	} else if r.GotError() {
-		p.Advice = "it got an error before: let the program exit after a fatal one, or fail its health check; if it retries later, use --wait"
+		p.Advice = "it got an error before: let the program exit after a fatal one, or fail its health check; if it retries later, " + offerWait(wait)
 	}
 	return p
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
@@ -30,8 +31,9 @@ type excuse struct {
 	sink            string       // that has the evidence, or ""
 	why             string       // a clause
 	advice          string
-	flag            string // that names a status
-	mayBeOnlyLogged bool   // the evidence is a write that may be only a log, see failFailureRecords
+	offer           IgnoreOffer // in advice
+	flag            string      // that names a status
+	mayBeOnlyLogged bool        // the evidence is a write that may be only a log, see failFailureRecords
 }
 
 var allowedRepeat = &excuse{outcome: cell.Duplicated, why: "duplicates are allowed, and repeated work explains it"}
@@ -87,10 +89,9 @@ func (x *evidence) asRepeat() *excuse {
 	if x.IsOwn {
 		return nil // the field is in the record's own output, where a repeat would write the same value
 	}
-	return &excuse{
-		outcome: cell.Undecided, why: "work may have been repeated, as is allowed, although no amounts of the input add up to the difference",
-		advice: "check whether a repeat can leave that value; if so, use " + x.ignoreFlag(),
-	}
+	e := &excuse{outcome: cell.Undecided, why: "work may have been repeated, as is allowed, although no amounts of the input add up to the difference"}
+	e.advice, e.offer = offerIgnore("check whether a repeat can leave that value", "if so", compare.FieldName(x.Sink, x.Field))
+	return e
 }
 
 // asChance leaves a wrong value undecided if the input alone may not decide the field.
@@ -104,10 +105,10 @@ func (x *evidence) asChance() *excuse {
 	default:
 		return nil
 	}
-	return &excuse{outcome: cell.Undecided, why: why, advice: "check that value; if it may differ after a fault, use " + x.ignoreFlag()}
+	e := &excuse{outcome: cell.Undecided, why: why}
+	e.advice, e.offer = offerIgnore("check that value", "if it may differ after a fault", compare.FieldName(x.Sink, x.Field))
+	return e
 }
-
-func (x *evidence) ignoreFlag() string { return phrase.IgnoreFlag(compare.FieldName(x.Sink, x.Field)) }
 
 // heldIn returns the excuse for a missing record or request that turns up outside the usual flow, as in a dead letter topic, or nil.
 // An id without its value leaves the cell undecided, because that may be only an entry in an error log.
@@ -116,10 +117,8 @@ func heldIn(h compare.Holder) *excuse {
 		return nil
 	}
 	place, name := phrase.PlaceName(h.Sink), phrase.UserName(h.Sink)
-	e := &excuse{
-		outcome: cell.Undecided, sink: h.Sink, mayBeOnlyLogged: true,
-		advice: fmt.Sprintf("if the program gives work up in that way, use --given-up %s; if that is only a log, use %s", text.ShellWord(name), phrase.IgnoreFlag(name)),
-	}
+	e := &excuse{outcome: cell.Undecided, sink: h.Sink, mayBeOnlyLogged: true}
+	e.advice, e.offer = offerIgnore("if the program gives work up in that way, use --given-up "+text.ShellWord(name), "if that is only a log", name)
 	switch h.Has {
 	case compare.HasOther:
 		e.why = place + " has new records, which may be about it"
@@ -133,16 +132,24 @@ func heldIn(h compare.Holder) *excuse {
 	return e
 }
 
-// stillLeased returns the excuse for missing work if a dead relay may still have a lease on its row, or nil.
+// unexpiredLease returns a lease that the sweep could not end, or nil.
 // The sweep ends a lease by setting its time back. That fails if, for example, a trigger overwrites the time.
-func stillLeased(r *recording.Recording) *excuse {
-	i := slices.IndexFunc(r.Expiries, func(e recording.Expiry) bool { return e.Error != "" })
-	if i < 0 {
+func unexpiredLease(r *recording.Recording) *recording.Expiry {
+	if i := slices.IndexFunc(r.Expiries, func(e recording.Expiry) bool { return e.Error != "" }); i >= 0 {
+		return &r.Expiries[i]
+	}
+	return nil
+}
+
+// stillLeased returns the excuse for missing work if a dead relay may still have a lease on its row, or nil.
+func stillLeased(r *recording.Recording, wait time.Duration) *excuse {
+	lease := unexpiredLease(r)
+	if lease == nil {
 		return nil
 	}
 	return &excuse{
-		outcome: cell.Undecided, why: fmt.Sprintf("a dead process may still have a lease in %s, which the sweep could not move into the past (%s)", r.Expiries[i].Column, r.Expiries[i].Error),
-		advice: "shorten the lease to a few seconds for the sweep, or use --wait",
+		outcome: cell.Undecided, why: fmt.Sprintf("a dead process may still have a lease in %s, which the sweep could not move into the past (%s)", lease.Column, lease.Error),
+		advice: "shorten the lease to a few seconds for the sweep, or " + offerWait(wait),
 	}
 }
 
@@ -162,7 +169,7 @@ func withStatus(sink string, s compare.Subject, isFailure bool) *excuse {
 	e.flag = "--given-up " + status
 	if !isFailure {
 		e.outcome = cell.Undecided
-		e.advice = fmt.Sprintf("if the program gives work up with that status, use %s; if the field may differ, use %s", e.flag, phrase.IgnoreFlag(compare.FieldName(sink, s.Field)))
+		e.advice, e.offer = offerIgnore("if the program gives work up with that status, use "+e.flag, "if the field may differ", compare.FieldName(sink, s.Field))
 	}
 	return e
 }

@@ -98,7 +98,8 @@ func TestLogOfDeliveriesIsUndecided(t *testing.T) {
 	}
 	r, b := &recording.Recording{Outputs: run("7", 2)}, &baseline.Baseline{Spec: &spec.Spec{Input: input}, Reference: reference}
 	want := asOwnTable(deliveries, hasOnlyReference)
-	want.advice += "; if its rows are the work, use --expect deliveries=exactly-once"
+	want.offer.OtherAdvice = "if its rows are the work, use --expect deliveries=exactly-once"
+	want.advice += "; " + want.offer.OtherAdvice
 	if got := ownTables(r, nil, b, reference.Compare(r.Outputs))[deliveries]; !isSameExcuse(got, want) {
 		t.Errorf("got %+v", got)
 	}

@@ -2,7 +2,6 @@ package judge
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/cause"
@@ -17,18 +16,20 @@ import (
 // a window lacks the sum of several.
 func (p *Problem) BlameMemory(why *cause.Cause) {
 	p.setCause(why)
-	p.Because = phrase.JoinClauses(why.Because, p.Because)
+	p.SetBecause(why.Because.With(p.Reasons...))
 	if p.Finding.Kind == compare.WrongValue && !p.Record.IsSet() {
-		p.Text, p.Story = p.unblamed+": "+why.Text, nil
+		p.beforeCause = p.unblamed + ": "
+		p.Text, p.Story = p.beforeCause+why.Text, nil
 	}
 }
 
 // setCause replaces the cause and the advice of a problem.
 func (p *Problem) setCause(why *cause.Cause) {
-	if records, endsWithCause := strings.CutSuffix(p.Text, ": "+p.Cause); endsWithCause {
-		p.Text = records + ": " + why.Text
+	if p.beforeCause != "" {
+		p.Text = p.beforeCause + why.Text
 	}
-	p.Cause, p.Advice, p.Mistake, p.Reach, p.Process = why.Text, why.Advice, why.Mistake, why.Reach, why.Process
+	p.ReplaceAdvice(why.Advice)
+	p.Cause, p.Mistake, p.Reach, p.Process = why.Text, why.Mistake, why.Reach, why.Process
 	p.LeadsToRetry = why.Retries
 	p.completeAdvice()
 }
@@ -53,7 +54,11 @@ func ExplainAlone(p *Problem, r, control *recording.Recording, b *baseline.Basel
 	}
 	p.setCause(why)
 	if p.Finding.Kind == compare.WrongValue {
-		p.Text, p.Because = cause.ProblemText(e, why.Text), why.Because
+		p.Text, p.beforeCause = cause.ProblemText(e, why.Text), cause.BeforeCause(e)
+		if p.hasAddedFault && why.Because.BeginWithMoment() {
+			why.Because[0].IsMoment = false // it lacks the fault that the sweep has added to the cell
+		}
+		p.SetBecause(why.Because)
 	}
 	p.Story, p.Evidence = story, phrase.JoinClauses(p.Evidence, "the steps are those of a second run, in which that record came alone")
 	return true

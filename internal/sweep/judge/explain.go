@@ -39,7 +39,7 @@ func Explain(decision *Decision, r *recording.Recording, b *baseline.Baseline, f
 	decision.SideSinks = b.Reference.NewSinks(r.Outputs)
 	for _, g := range groups {
 		if g.Kind == compare.Waiting { // such as a row that is still in an outbox
-			all = append(all, undecided(b, &g.Finding, *waitsIn(g.Holder.Sink)))
+			all = append(all, undecided(b, &g.Finding, *waitsIn(g.Holder.Sink, decision.wait)))
 			continue
 		}
 		e := cause.NewEvidence(r, run, b, &g.Finding)
@@ -54,11 +54,9 @@ func Explain(decision *Decision, r *recording.Recording, b *baseline.Baseline, f
 			all = append(all, excusedProblem(e, g.excuse))
 			continue
 		}
-		p := problemOf(e, why)
+		p := problemOf(e, why, decision.wait)
 		p.Breaks = g.excuse == nil
-		if g.hint != "" {
-			p.Because = phrase.JoinClauses(p.Because, g.hint)
-		}
+		p.AddReason(g.hint)
 		if why.Mark != "" {
 			cause.MarkCommit(decision.Events, e.Commit, why.Mark)
 		}
@@ -68,14 +66,15 @@ func Explain(decision *Decision, r *recording.Recording, b *baseline.Baseline, f
 }
 
 // problemOf returns the problem for a finding and its cause. The caller decides whether it breaks the cell.
-func problemOf(e *cause.Evidence, why *cause.Cause) Problem {
+func problemOf(e *cause.Evidence, why *cause.Cause, wait time.Duration) Problem {
 	f := e.Finding
 	p := Problem{
 		Outcome: cell.Outcome(f.Kind), Sink: phrase.UserName(f.Sink), Records: f.Records, Names: NamesOf(f),
-		Text: cause.ProblemText(e, why.Text), Cause: why.Text, Because: why.Because, Advice: why.Advice,
+		Text: cause.ProblemText(e, why.Text), Cause: why.Text, beforeCause: cause.BeforeCause(e), Advice: why.Advice,
 		Mistake: why.Mistake, Process: why.Process, Reach: why.Reach, Aliases: aliasesOf(e),
-		Record: lists.At(e.Record()), Finding: f, HasHoles: e.Path.HasHoles(),
+		Record: lists.At(e.Record()), Finding: f, HasHoles: e.Path.HasHoles(), hasAddedFault: e.Rec.AddedFault() != "",
 	}
+	p.SetBecause(why.Because)
 	if f.Kind != compare.Moved {
 		p.Story = e.Story()
 	}
@@ -89,7 +88,7 @@ func problemOf(e *cause.Evidence, why *cause.Cause) Problem {
 		p.Outcome = cell.WrongValue
 	}
 	if p.Outcome == cell.Lost && e.Base.Program.KeepsRunning() {
-		p.Evidence = evidenceOfLoss(e.Rec)
+		p.Evidence = evidenceOfLoss(e.Rec, wait)
 	}
 	return p
 }
@@ -106,12 +105,12 @@ func excusedProblem(e *cause.Evidence, why *excuse) Problem {
 	}
 	return Problem{
 		Key: key, Outcome: why.outcome, Sink: phrase.UserName(f.Sink), Records: f.Records, Names: NamesOf(f), Cause: what + ", but " + why.why, Advice: why.advice, MayBeOnlyLogged: why.mayBeOnlyLogged,
-		Text: cause.ProblemText(e, what) + ", but " + why.why,
+		Text: cause.ProblemText(e, what) + ", but " + why.why, Offer: why.offer,
 	}
 }
 
 // evidenceOfLoss says how long the sweep has waited for a record, and how the program was stopped.
-func evidenceOfLoss(r *recording.Recording) string {
+func evidenceOfLoss(r *recording.Recording, wait time.Duration) string {
 	var steps []string
 	if r.Killed {
 		steps = append(steps, "a kill", "a restart")
@@ -127,19 +126,19 @@ func evidenceOfLoss(r *recording.Recording) string {
 	} else {
 		steps = append(steps, "the program's exit")
 	}
-	return "still missing after " + text.JoinAnd(steps) + "; " + errorOrWait(r)
+	return "still missing after " + text.JoinAnd(steps) + "; " + errorOrWait(r, wait)
 }
 
 // errorOrWait names the error that a program kept getting. Only without one may a longer wait bring a missing record.
-func errorOrWait(r *recording.Recording) string {
+func errorOrWait(r *recording.Recording, wait time.Duration) string {
 	if r.Failing != nil {
 		return r.Failing.String()
 	}
 	if len(r.Expiries) > 0 && r.Expiries[0].Key != "" {
-		return "the sweep had let the key " + phrase.Quote(r.Expiries[0].Key) + " expire, so that is no lease which holds it; if the program writes it later, use --wait"
+		return "the sweep had let the key " + phrase.Quote(r.Expiries[0].Key) + " expire, so that is no lease which holds it; if the program writes it later, " + offerWait(wait)
 	}
-	if len(r.Expiries) > 0 && stillLeased(r) == nil {
-		return "the sweep had moved " + r.Expiries[0].Column + " back by a day, so no lease holds it; if a slow timer frees the row, use --wait"
+	if len(r.Expiries) > 0 && unexpiredLease(r) == nil {
+		return "the sweep had moved " + r.Expiries[0].Column + " back by a day, so no lease holds it; if a slow timer frees the row, " + offerWait(wait)
 	}
-	return "if the program writes it later than that, use --wait"
+	return "if the program writes it later than that, " + offerWait(wait)
 }

@@ -25,13 +25,14 @@ func mismatches(b *baseline.Baseline, differences *classified, wrongFields []com
 	for _, m := range b.Reference.Mismatches(differences.outputs, known, b.AllowsDuplicates) {
 		p := Problem{
 			Outcome: cell.Undecided, Sink: phrase.UserName(m.Sink), Records: max(m.Records, 1), Names: NamesOf(&m.Finding),
-			Cause:  "the outputs in " + phrase.SinkName(m.Sink) + " are not those without faults",
-			Advice: "check what the program writes there; if that may differ after a fault, use " + phrase.IgnoreFlag(phrase.UserName(m.Sink)),
+			Cause: "the outputs in " + phrase.SinkName(m.Sink) + " are not those without faults",
 		}
+		check, condition, name := "check what the program writes there", "if that may differ after a fault", p.Sink
 		if m.Field != "" {
-			field := compare.FieldName(m.Sink, m.Field)
-			p.Cause, p.Advice = field+" is not as without faults", "check that value; if it may differ after a fault, use "+phrase.IgnoreFlag(field)
+			check, condition, name = "check that value", "if it may differ after a fault", compare.FieldName(m.Sink, m.Field)
+			p.Cause = name + " is not as without faults"
 		}
+		p.Advice, p.Offer = offerIgnore(check, condition, name)
 		p.Text = fmt.Sprintf("%s: %s missing and %d extra%s", p.Cause, text.Plural(m.Missing, "output is", "outputs are"), m.Extra, exampleOf(m))
 		if m.Records > 0 {
 			p.Text = phrase.RecordsText(b.Spec.Input.Index, &m.Finding) + ": " + p.Text

@@ -19,10 +19,15 @@ import (
 // This file finds the tables that a program may keep for itself, such as a list of its loads, or an inbox whose old marks it deletes.
 
 func asOwnTable(sink, why string) *excuse {
-	return &excuse{
-		outcome: cell.Undecided, sink: sink, why: why + ", and all other outputs are whole",
-		advice: "if the program keeps that table for itself, use " + phrase.IgnoreFlag(phrase.UserName(sink)),
-	}
+	e := &excuse{outcome: cell.Undecided, sink: sink, why: why + ", and all other outputs are whole"}
+	e.advice, e.offer = offerIgnore("", "if the program keeps that table for itself", phrase.UserName(sink))
+	return e
+}
+
+// addAdvice adds a clause that stays if --ignore is withdrawn.
+func (e *excuse) addAdvice(clause string) {
+	e.advice = phrase.JoinClauses(e.advice, clause)
+	e.offer.OtherAdvice = phrase.JoinClauses(e.offer.OtherAdvice, clause)
 }
 
 const (
@@ -41,7 +46,7 @@ func ownTables(r *recording.Recording, run *story.Run, b *baseline.Baseline, fin
 		}
 		if mayLogDeliveries(b, f.Sink) && f.Kind != compare.WrongValue {
 			excuses[f.Sink] = asOwnTable(f.Sink, hasOnlyReference)
-			excuses[f.Sink].advice += "; if its rows are the work, use --expect " + text.ShellWord(phrase.UserName(f.Sink)+"=exactly-once")
+			excuses[f.Sink].addAdvice("if its rows are the work, use --expect " + text.ShellWord(phrase.UserName(f.Sink)+"=exactly-once"))
 			continue
 		}
 		differsInRows := f.Kind == compare.Lost || f.Kind == compare.Duplicated

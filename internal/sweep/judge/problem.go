@@ -3,7 +3,6 @@ package judge
 import (
 	"cmp"
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/cause"
@@ -11,7 +10,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/logs"
-	"github.com/fencepostmq/fencepost/internal/sweep/spec"
+	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/story"
 )
 
@@ -55,6 +54,14 @@ type Problem struct {
 	KnownAs         *Alias           `json:"-"` // in the earlier report, or nil
 	unblamed        string           // Text of a wrong value, without the record to blame
 	Handler         Handler          `json:"-"`
+
+	// The parts of the texts. Those that are read after Result.Redact are exported, so that it finds them.
+	Reasons     phrase.Clauses `json:"-"` // of Because, see SetBecause
+	Offer       IgnoreOffer    `json:"-"` // in Advice
+	beforeCause string         // Text without Cause; "" if it does not end with that
+
+	waitsIn       string // the transit sink in which its records still wait, or ""
+	hasAddedFault bool   // see Recording.AddedFault
 }
 
 // A Handler says in which part of the program a problem is. Each field is a position in Profile.Kinds, if that is known.
@@ -78,37 +85,22 @@ func (p *Problem) Lines(report string) string {
 	return strings.Join(lines, "\n")
 }
 
+// SetBecause sets Because, and keeps its clauses.
+func (p *Problem) SetBecause(reasons phrase.Clauses) {
+	p.Reasons, p.Because = reasons, reasons.String()
+}
+
+// AddReason adds a clause to the end of Because, unless it is empty.
+func (p *Problem) AddReason(clause string) { p.SetBecause(p.Reasons.With(phrase.Clause{Text: clause})) }
+
+// ReplaceAdvice sets advice that does not offer --ignore.
+func (p *Problem) ReplaceAdvice(advice string) { p.Advice, p.Offer = advice, IgnoreOffer{} }
+
 // completeAdvice adds the rule for failures to a consumer's advice, if that leads to a retry or an exit.
 func (p *Problem) completeAdvice() {
 	p.LeadsToRetry = p.LeadsToRetry || p.Mistake.CallsForRetry()
 	if p.LeadsToRetry {
 		p.Advice = cause.WithFailureRule(p.Advice)
-	}
-}
-
-// fitFlags keeps a problem from telling the user to use a flag that the command already has.
-func (p *Problem) fitFlags(s *spec.Spec) {
-	var pairs []string
-	if s.Wait > 0 {
-		pairs = append(pairs, "use --wait", "wait longer than "+s.Wait.String())
-	}
-	if s.AbortTransactions {
-		pairs = append(pairs, "use --abort-transactions, or ", "")
-	}
-	if pairs != nil {
-		fit := strings.NewReplacer(pairs...).Replace
-		p.Advice, p.Evidence = fit(p.Advice), fit(p.Evidence)
-	}
-}
-
-// WithdrawIgnore removes the clauses that offer --ignore for the problem's own output, or for one of its fields.
-func (p *Problem) WithdrawIgnore() {
-	offers := func(clause string) bool {
-		_, name, _ := strings.Cut(clause, "use --ignore ")
-		return strings.HasPrefix(strings.Trim(name, "'")+".", p.Sink+".")
-	}
-	for _, clauses := range []*string{&p.Because, &p.Advice} {
-		*clauses = strings.Join(slices.DeleteFunc(strings.Split(*clauses, "; "), offers), "; ")
 	}
 }
 

@@ -68,13 +68,13 @@ func TestDoubtAboutMissingRecord(t *testing.T) {
 		goal    pace.Goal
 		want    *doubt
 	}{
-		"a row in an outbox":                   {fate: shortfall.InTransit, finding: inOutbox, want: waitsIn(inOutbox.Holder.Sink)},
-		"a retry topic that is not committed":  {fate: shortfall.InTransit, finding: compare.Finding{Kind: compare.Lost}, want: waitsIn("later")},
+		"a row in an outbox":                   {fate: shortfall.InTransit, finding: inOutbox, want: waitsIn(inOutbox.Holder.Sink, 0)},
+		"a retry topic that is not committed":  {fate: shortfall.InTransit, finding: compare.Finding{Kind: compare.Lost}, want: waitsIn("later", 0)},
 		"a silent group, in a whole run":       {fate: shortfall.Unproven},
 		"a silent group, in a run that hangs":  {fate: shortfall.Unproven, ending: recording.TimedOut, want: &SilentGroup},
 		"a silent group, which may be blocked": {fate: shortfall.Unproven, goal: pace.PastBadRecord, want: &SilentGroup},
 	} {
-		got := doubtAbout(&shortfall.Shortfall{BehindIn: "later"}, c.fate, c.finding, &recording.Recording{Ending: c.ending}, c.goal)
+		got := doubtAbout(&shortfall.Shortfall{Base: &baseline.Baseline{Spec: &spec.Spec{}}, BehindIn: "later"}, c.fate, c.finding, &recording.Recording{Ending: c.ending}, c.goal)
 		if (got == nil) != (c.want == nil) || got != nil && *got != *c.want {
 			t.Errorf("%s: got %+v, want %+v", name, got, c.want)
 		}

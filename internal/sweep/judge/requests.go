@@ -177,7 +177,7 @@ func (end *endState) broken() (all []Problem) {
 // excusedProblem says what differs for a request, and why that breaks nothing.
 func (end *endState) excusedProblem(g excused) Problem {
 	p := Problem{
-		Outcome: g.outcome, Sink: phrase.UserName(g.sink), Advice: g.advice, MayBeOnlyLogged: g.mayBeOnlyLogged,
+		Outcome: g.outcome, Sink: phrase.UserName(g.sink), Advice: g.advice, Offer: g.offer, MayBeOnlyLogged: g.mayBeOnlyLogged,
 		Text: end.subject(g.request) + ", and " + g.why, Key: string(g.outcome) + g.advice,
 	}
 	p.Breaks = g.outcome == cell.Stalled && end.base.Survey.Criteria.Strict // --strict does not excuse a stall
@@ -189,7 +189,7 @@ func (end *endState) excusedProblem(g excused) Problem {
 	}
 	if g.outcome == cell.Stalled { // the usual advice is about an error, but this cell only lets two requests overlap
 		first := end.sorted(g.request, state.Merge(g.differences))[0]
-		p.Advice = end.cureForOverlap(first).Advice
+		p.ReplaceAdvice(end.cureForOverlap(first).Advice)
 	}
 	return end.withSecond(p)
 }

@@ -83,19 +83,19 @@ func (end *endState) problem(o cell.Outcome, request int, d state.Difference, wh
 	p := Problem{
 		Outcome: o, Breaks: true, Sink: phrase.UserName(d.Sink), Records: d.Rows, Names: []string{r.String()},
 		Advice: c.Advice, Mistake: c.Mistake, Process: c.Process, Reach: c.Reach, LeadsToRetry: c.Retries,
-		Text:    end.subject(request) + what + ": " + end.rules.Moment,
-		Cause:   r.Route + " " + end.rec.Requests.Exchanges[request].String() + what,
-		Because: phrase.JoinClauses(c.Text, end.context(request, d)),
-		Key:     fmt.Sprint(r.Route, "\n", d.Sink, "\n", c.Advice),
+		Text:  end.subject(request) + what + ": " + end.rules.Moment,
+		Cause: r.Route + " " + end.rec.Requests.Exchanges[request].String() + what,
+		Key:   fmt.Sprint(r.Route, "\n", d.Sink, "\n", c.Advice),
 	}
+	p.SetBecause(phrase.Say(c.Text, end.context(request, d)))
 	if request == end.hit {
 		p.Story = end.story(request, d.Sink, harm)
 	}
 	if harm == story.Missing && end.rec.Requests.Restarted != nil {
-		p.Evidence = fmt.Sprintf("still missing after a silence of %s, SIGTERM and a restart; %s", end.rec.Silence.Round(time.Second), errorOrWait(end.rec))
+		p.Evidence = fmt.Sprintf("still missing after a silence of %s, SIGTERM and a restart; %s", end.rec.Silence.Round(time.Second), errorOrWait(end.rec, end.base.Spec.Wait))
 	}
 	if harm == story.Missing && end.rec.Killed {
-		p.Because = phrase.JoinClauses(p.Because, "the sweep then killed "+phrase.NameOf(end.rec.Cell.Process)+", because only its memory could have the request")
+		p.AddReason("the sweep then killed " + phrase.NameOf(end.rec.Cell.Process) + ", because only its memory could have the request")
 	}
 	return p
 }
@@ -152,7 +152,7 @@ func (end *endState) lost(all []state.Difference) Problem {
 	cure := end.cureForMissing(request, first.Sink, end.writerOfRows(request, first), end.intactSinks(request, damage))
 	p := end.problem(cell.Lost, request, first, ", but it "+end.lackText(request, own), cure)
 	if values := end.wrong(end.best, compare.WrongValue); len(values) > 0 {
-		p.Because = strings.TrimSuffix(end.valueText(values[0])+"; "+p.Because, "; ")
+		p.SetBecause(phrase.Say(end.valueText(values[0])).With(p.Reasons...))
 	}
 	return p
 }
@@ -175,6 +175,11 @@ func (end *endState) added(request int, sink string) int {
 
 // lackText says where the rows of a request are missing, as in: is not in topic "orders".
 func (end *endState) lackText(request int, lost []state.Difference) string {
+	return end.lackTextWith("is not in ", request, lost)
+}
+
+// lackTextWith is lackText with other words before the sinks that have none of the rows.
+func (end *endState) lackTextWith(notIn string, request int, lost []state.Difference) string {
 	var parts, absent []string
 	for _, d := range lost {
 		if end.isPartial(request, d) {
@@ -184,7 +189,7 @@ func (end *endState) lackText(request int, lost []state.Difference) string {
 		}
 	}
 	if absent != nil {
-		parts = slices.Insert(parts, 0, "is not in "+text.JoinOr(phrase.PlaceNames(absent)))
+		parts = slices.Insert(parts, 0, notIn+text.JoinOr(phrase.PlaceNames(absent)))
 	}
 	return strings.Join(parts[:min(len(parts), phrase.MaxListed)], ", and ")
 }
@@ -202,12 +207,11 @@ func (end *endState) describeHalf(request int, has, lacks []state.Difference) Pr
 	if len(missing) == 0 { // only an update is missing
 		return problemAt(lacks[0], isIn+", but "+end.valueText(lacks[0]))
 	}
-	lack := end.lackText(request, missing)
 	isPartlyInSink := slices.ContainsFunc(missing, func(d state.Difference) bool { return slices.Contains(present, d.Sink) })
 	if isPartlyInSink {
-		return problemAt(missing[0], ". It has some of its effects, but "+lack)
+		return problemAt(missing[0], ". It has some of its effects, but "+end.lackText(request, missing))
 	}
-	return problemAt(missing[0], isIn+", and "+strings.TrimPrefix(lack, "is "))
+	return problemAt(missing[0], isIn+", and "+end.lackTextWith("not in ", request, missing))
 }
 
 // duplicated returns the problem for rows or records that are there more than once.
@@ -223,8 +227,13 @@ func (end *endState) unexpected(all []state.Difference) Problem {
 	if end.wasRepeated(request, own[0].Sink) {
 		c = end.cureForRepeat(request, own[0])
 	}
-	c.Advice = cmp.Or(c.Advice, "if that may differ, use "+phrase.IgnoreFlag(phrase.UserName(own[0].Sink)))
-	return end.problem(cell.Unexpected, request, own[0], ", and "+unexpectedText(own[0]), c)
+	var offer IgnoreOffer
+	if c.Advice == "" {
+		c.Advice, offer = offerIgnore("", "if that may differ", phrase.UserName(own[0].Sink))
+	}
+	p := end.problem(cell.Unexpected, request, own[0], ", and "+unexpectedText(own[0]), c)
+	p.Offer = offer
+	return p
 }
 
 // wasRepeated reports whether the run has more writes to a sink than one without faults.
@@ -270,6 +279,7 @@ func (end *endState) wrongValue(all []state.Difference) Problem {
 	isAmount := isWrongAmount(d.Subject)
 	missingWrite, w := end.firstMissing(request)
 	var c cause.Cause
+	var offer IgnoreOffer
 	switch {
 	case end.wasRepeated(request, d.Sink), end.wasRepeatedLater(request, d.Sink):
 		c = end.cureForRepeat(request, d)
@@ -278,12 +288,12 @@ func (end *endState) wrongValue(all []state.Difference) Problem {
 		c.Text = cmp.Or(c.Text, phrase.NameOf(w.process)+" has left out "+phrase.Quote(missingWrite))
 	case d.Role == compare.Listed: // --ignore would hide a bug
 	case phrase.IsTable(d.Sink) && !isAmount && !end.isOwnWord(d.Want): // for an amount or a word of the input, the flag would hide a bug
-		c.Advice = "if that column may differ, use " + phrase.IgnoreFlag(compare.FieldName(d.Sink, d.Field))
+		c.Advice, offer = offerIgnore("", "if that column may differ", compare.FieldName(d.Sink, d.Field))
 	case phrase.IsEffects(d.Sink) && isAmount:
 		c.Advice = "probably a counter was changed twice, or not at all: change it in one atomic step with a mark that the event is handled"
 	}
 	p := end.problem(cell.WrongValue, request, d, ", but "+end.valueText(d), c)
-	p.Aliases = aliasesOfReference(d.Subject)
+	p.Aliases, p.Offer = aliasesOfReference(d.Subject), offer
 	if isAmount {
 		p.Direction = phrase.Direction(d.Excess > 0)
 	}

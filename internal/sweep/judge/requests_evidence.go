@@ -90,7 +90,7 @@ func (diff *stateDiff) complete(x *evidence, d state.Difference) (request int) {
 		x.undone = fate
 		return request
 	}
-	x.undone = cmp.Or(diff.asHealed(d), fate, stillLeased(diff.rec), diff.asDeleted(d), diff.asUntried(), diff.asOtherOrder(d), diff.asOvertaken(d))
+	x.undone = cmp.Or(diff.asHealed(d), fate, stillLeased(diff.rec, diff.base.Spec.Wait), diff.asDeleted(d), diff.asUntried(), diff.asOtherOrder(d), diff.asOvertaken(d))
 	if x.undone == fate {
 		return request
 	}
@@ -167,7 +167,7 @@ func (diff *stateDiff) asHealed(d state.Difference) *excuse {
 	}
 	return &excuse{
 		outcome: cell.Stalled, why: "its work was done only after a restart, which followed a silence of " + diff.rec.Silence.Round(time.Second).String(),
-		advice: "let a process exit after an error from which it does not recover, or fail its health check; if it retries later, use --wait",
+		advice: "let a process exit after an error from which it does not recover, or fail its health check; if it retries later, " + offerWait(diff.base.Spec.Wait),
 	}
 }
 
@@ -221,5 +221,5 @@ func (diff *stateDiff) asOvertaken(d state.Difference) *excuse {
 	if hasOtherCause {
 		return nil
 	}
-	return &excuse{outcome: cell.Undecided, why: "its effects came after those of later requests", advice: "if the application only takes longer to recover, use --wait"}
+	return &excuse{outcome: cell.Undecided, why: "its effects came after those of later requests", advice: "if the application only takes longer to recover, " + offerWait(diff.base.Spec.Wait)}
 }

@@ -210,7 +210,7 @@ func (diff *stateDiff) fateBehind(d state.Difference) (request int, _ *excuse) {
 		request = i
 		doubtful = &excuse{
 			outcome: cell.Undecided, sink: fate.sink, why: fate.why + ", while other requests add to the same amount", mayBeOnlyLogged: fate.mayBeOnlyLogged,
-			advice: cmp.Or(fate.advice, "check that the amount lacks only what was given up or moved"),
+			advice: cmp.Or(fate.advice, "check that the amount lacks only what was given up or moved"), offer: fate.offer,
 		}
 	}
 	return request, doubtful

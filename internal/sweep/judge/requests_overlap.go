@@ -104,7 +104,7 @@ func (end *endState) withSecond(p Problem) Problem {
 	if x.Status != usual {
 		other += fmt.Sprintf(", and %d without faults", usual)
 	}
-	p.Because = phrase.JoinClauses(other, p.Because)
+	p.SetBecause(phrase.Say(other).With(p.Reasons...))
 	return p
 }
 

@@ -65,8 +65,10 @@ func MissingIn(sink string) string {
 const MaxListed = 5
 
 // IgnoreFlag returns the flag, as a shell needs it, whose pattern matches only one name.
-func IgnoreFlag(name string) string {
-	return "--ignore " + text.ShellWord(strings.NewReplacer(`\`, `\\`, "*", `\*`, "?", `\?`, "[", `\[`).Replace(name))
+func IgnoreFlag(name string) string { return "--ignore " + text.ShellWord(ignorePattern(name)) }
+
+func ignorePattern(name string) string {
+	return strings.NewReplacer(`\`, `\\`, "*", `\*`, "?", `\?`, "[", `\[`).Replace(name)
 }
 
 var IsTopic, IsTable, IsEffects = isKind(compare.TopicSink), isKind(compare.TableSink), isKind(compare.EffectsSink)

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
@@ -61,7 +60,8 @@ func (p *Player) pause(v *stage.Snapshot) {
 		p.timeOut(v)
 	case c.waiting != nil && running > max(pace.LongWait, 2*c.told, 2*p.Base.Length):
 		c.told = running
-		c.waiting(fmt.Sprintf("after %s, %s", running.Round(time.Second), p.busyWith(v)))
+		what, _ := p.busyWith(v)
+		c.waiting(fmt.Sprintf("after %s, %s", running.Round(time.Second), what))
 	}
 	interval := pace.Tick
 	if time.Since(v.Active) > p.Spec.Timers.Quiet+pace.SlowTick {
@@ -174,8 +174,8 @@ func (p *Player) follow(v *stage.Snapshot) {
 
 // timeOut ends a run that does not finish.
 func (p *Player) timeOut(v *stage.Snapshot) {
-	detail := p.busyWith(v)
-	if strings.HasPrefix(detail, stillWrites) {
+	detail, isWriting := p.busyWith(v)
+	if isWriting {
 		detail += ": if that is no output, use --ignore"
 	}
 	if !p.Failed() {
@@ -189,19 +189,36 @@ func (p *Player) failing(v *stage.Snapshot) *trace.Streak {
 	return p.Stage.Kafka.Trace.Failing(v.Taken, p.Spec.Timers.Quiet)
 }
 
-const stillWrites = "it is writing to "
-
-// busyWith says what keeps a run from ending.
-func (p *Player) busyWith(v *stage.Snapshot) string {
-	s, t := p.Stage, p.Spec.Timers
-	if streak := p.failing(v); streak != nil {
-		return streak.String()
+// busyTopic returns an output to which the program still writes although it has fetched all input, or "".
+func (p *Player) busyTopic(v *stage.Snapshot) string {
+	if !v.Fetched || !p.Base.Program.KeepsRunning() {
+		return ""
 	}
+	outputs := p.Stage.Outputs
 	for _, name := range slices.Sorted(maps.Keys(v.Topics)) {
-		if topic := v.Topics[name]; topic.Starts != nil && v.Fetched && p.Base.Program.KeepsRunning() && s.Outputs.IsOutput(name) && !s.Outputs.HasBackground(name) && time.Since(topic.Active) < t.Quiet {
-			return stillWrites + phrase.Quote(name)
+		topic := v.Topics[name]
+		isActive := topic.Starts != nil && time.Since(topic.Active) < p.Spec.Timers.Quiet
+		if isActive && outputs.IsOutput(name) && !outputs.HasBackground(name) {
+			return name
 		}
 	}
+	return ""
+}
+
+// busyWith says what keeps a run from ending, and reports whether that is the writes to a topic.
+func (p *Player) busyWith(v *stage.Snapshot) (what string, isWriting bool) {
+	if streak := p.failing(v); streak != nil {
+		return streak.String(), false
+	}
+	if topic := p.busyTopic(v); topic != "" {
+		return "it is writing to " + phrase.Quote(topic), true
+	}
+	return p.pendingStep(v), false
+}
+
+// pendingStep says what a run waits for if the program neither fails nor writes.
+func (p *Player) pendingStep(v *stage.Snapshot) string {
+	s, t := p.Stage, p.Spec.Timers
 	switch {
 	case len(v.Unready) > 0:
 		return phrase.NameOf(v.Unready[0].Name) + " is not ready yet"

@@ -63,7 +63,7 @@ func shortcuts(r *result.Result) (items []string) {
 
 func notTried(r *result.Result) (items []string) {
 	all := r.NotTried
-	if r.Input > 0 && !r.Service && !slices.ContainsFunc(all, func(u cell.Untried) bool { return strings.HasPrefix(u.What, "kills") }) {
+	if r.Input > 0 && !r.Service {
 		all = slices.Concat([]cell.Untried{{What: "kills", Why: "it ends by itself", Flag: "--service"}}, all)
 	}
 	for _, u := range all {

@@ -67,9 +67,9 @@ const maxMoments = 3
 // details returns the lines between the outcome of a finding and its story.
 func details(r *result.Result, f *result.Finding) []string {
 	c := r.Cell(f)
-	because := strings.TrimPrefix(f.Because, f.Moments[0]+"; ") // the heading has that
-	if because == f.Moments[0] {
-		because = ""
+	because := f.Because
+	if f.Reasons.BeginWithMoment() { // the heading has that
+		because = f.Reasons[1:].String()
 	}
 	lines := []string{because, f.Evidence, after("also: ", strings.Join(text.FirstFew(f.Moments[1:], maxMoments), "; ")), after("for ", kindsOf(f))}
 	if len(f.Sinks) > 1 {

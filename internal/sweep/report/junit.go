@@ -146,7 +146,7 @@ func findingsOfCell(r *result.Result, c *result.CellResult) string {
 		if f.Cells[0] == c.Name() && f.Log != nil {
 			lines = append(lines, "  its log: "+strings.Join(logLines(f, c), "\n           "))
 		}
-		if !strings.Contains(c.Report, "to do:") {
+		if !c.HasAdvice() {
 			lines = append(lines, "  "+toDo(f)+": "+advice(f))
 		}
 	}

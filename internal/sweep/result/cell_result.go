@@ -13,9 +13,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/judge"
 	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/note"
-	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
-	"github.com/fencepostmq/fencepost/internal/sweep/story"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
@@ -43,6 +41,7 @@ type CellResult struct {
 	aimed      lists.Position       // see Recording
 	outlasted  bool                 // see Recording.OutlastedOutage
 	compared   bool                 // the outcome is that of the comparison
+	hasAdvice  bool                 // see HasAdvice
 	addedFault string               // see Recording.AddedFault
 	bugsOfRuns []Bug                // the bugs of each run
 	notes      []note.Note          // for the result of the sweep
@@ -67,7 +66,7 @@ func Judge(r *recording.Recording, b *baseline.Baseline, excused Excuses) CellRe
 	c := CellResult{
 		Cell: r.Cell, Call: faults.CallOf(&b.Profile, r.Cell), ExitCode: r.ExitCode, Restarts: r.Restarts, Seconds: r.Seconds, Output: r.Output, FirstOutput: r.FirstOutput,
 		Outcome: v.Outcome, Report: v.Report, Note: v.Note, Problems: v.Problems, Events: v.Events, notes: v.Notes, untried: v.Untried, sideSinks: v.SideSinks, compared: v.Compared,
-		followUps: faults.FollowUpsOf(r, b), addedFault: r.AddedFault(), outlasted: r.OutlastedOutage, handedOver: isHandedOver(r), aimed: r.Aimed,
+		followUps: faults.FollowUpsOf(r, b), addedFault: r.AddedFault(), outlasted: r.OutlastedOutage, handedOver: isHandedOver(r), aimed: r.Aimed, hasAdvice: v.HasAdvice,
 	}
 	if r.Cell.Fault == cell.Replay {
 		c.doubled = faults.DoubledIn(r, b)
@@ -112,6 +111,7 @@ func (c *CellResult) conclude(excused Excuses) {
 			p.Breaks, p.Known = false, true
 		}
 		lines = append(lines, p.Lines(c.Report))
+		c.hasAdvice = c.hasAdvice || p.Advice != ""
 	}
 	c.Report = strings.Join(slices.DeleteFunc(lines, func(l string) bool { return l == "" }), "\n")
 	c.setOutcome()
@@ -142,13 +142,14 @@ func (c *CellResult) setOutcome() {
 	}
 }
 
+// HasAdvice reports whether Report says what to do.
+func (c *CellResult) HasAdvice() bool { return c.hasAdvice }
+
 // When says what has happened in the cell, as a clause that can follow "when".
 func (c *CellResult) When() string { return faults.ClauseOf(c.Cell, c.Call) + c.addedFault }
 
 // WhenBriefly is When without the text of a call.
-func (c *CellResult) WhenBriefly() string {
-	return strings.Replace(c.When(), phrase.Quote(story.Brief(c.Call)), "a call to "+c.API, 1)
-}
+func (c *CellResult) WhenBriefly() string { return faults.BriefClauseOf(c.Cell, c.Call) + c.addedFault }
 
 // flakiness orders cells by how likely they break again.
 func (c *CellResult) flakiness() int {

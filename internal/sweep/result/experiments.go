@@ -62,7 +62,7 @@ func ExplainByIdleRestarts(cells []CellResult, r *recording.Recording, b *baseli
 
 // rewriteReport follows a change of the problems.
 func (c *CellResult) rewriteReport() {
-	c.Report = ""
+	c.Report, c.hasAdvice = "", false
 	c.conclude(Excuses{})
 }
 
@@ -103,7 +103,8 @@ func (s *Shrink) Explain(r, control *recording.Recording, b *baseline.Baseline) 
 	}
 	for _, m := range s.finding.members {
 		if m.Problem != p && m.Mistake == before && before != "" {
-			m.Mistake, m.Advice, m.Process, m.Reach = p.Mistake, p.Advice, p.Process, cause.AtThisFault
+			m.ReplaceAdvice(p.Advice)
+			m.Mistake, m.Process, m.Reach = p.Mistake, p.Process, cause.AtThisFault
 			m.LeadsToRetry = p.LeadsToRetry
 		}
 		m.cell.rewriteReport()

@@ -6,6 +6,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/cause"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge"
+	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 )
 
 func TestUnknownCauseJoinsOnlyTheSameKindOfFault(t *testing.T) {
@@ -49,8 +50,9 @@ func TestNoIgnoreAfterLoss(t *testing.T) {
 	for sink, want := range map[string]string{"ledger": "it ran twice", "audit": offer} {
 		r := &Result{Cells: []CellResult{
 			{Problems: []judge.Problem{{Outcome: cell.Lost, Breaks: true, Sink: sink}}},
-			{Problems: []judge.Problem{{Outcome: cell.Duplicated, Breaks: true, Sink: "ledger", Because: offer}}},
+			{Problems: []judge.Problem{{Outcome: cell.Duplicated, Breaks: true, Sink: "ledger"}}},
 		}}
+		r.Cells[1].Problems[0].SetBecause(phrase.Say("it ran twice").With(phrase.OfferIgnore("if that table may differ", "ledger")))
 		withdrawIgnores([]cellProblem{{Problem: &r.Cells[0].Problems[0]}, {Problem: &r.Cells[1].Problems[0]}})
 		if got := r.Cells[1].Problems[0].Because; got != want {
 			t.Errorf("after a loss in %s: got %q", sink, got)

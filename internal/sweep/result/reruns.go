@@ -101,6 +101,7 @@ func (c CellResult) Join(other CellResult) CellResult {
 	for _, p := range other.Problems {
 		if p.IsBug() && !slices.Contains(known, bugOf(p, c.Cell)) {
 			c.Problems, c.Report = append(slices.Clip(c.Problems), p), c.Report+"\n"+p.Lines("")
+			c.hasAdvice = c.hasAdvice || p.Advice != ""
 		}
 	}
 	return c
@@ -129,8 +130,7 @@ func BlameOrder(c CellResult, topics []string, why string) CellResult {
 			}
 		}
 	}
-	c.Report = ""
-	c.conclude(Excuses{})
+	c.rewriteReport()
 	c.bugsOfRuns = c.bugs()
 	return c
 }
