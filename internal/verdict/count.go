@@ -49,6 +49,11 @@ func HasSurplus(t Topic) bool {
 	return t.hasWrongCount() && t.committed > *t.Expected && t.promise != PromiseAtLeastOnce
 }
 
+// hasOnlySurplus reports whether a topic has more records than expected, and no duplicate hides a missing one.
+func (t *Topic) hasOnlySurplus() bool {
+	return t.Expected != nil && t.committed > *t.Expected && t.hidden() == 0
+}
+
 func (t *Topic) hasWrongCount() bool {
 	return t.Totals[WrongCount] > 0 && t.Expected != nil
 }
@@ -59,7 +64,7 @@ func AfterFailure(r Report) Report {
 	for i := range r.Topics {
 		findings := slices.Clone(r.Topics[i].Findings)
 		for n, f := range findings {
-			if f.Kind == WrongCount && f.Advice != adviceOnSurplus {
+			if f.Kind == WrongCount && !r.Topics[i].hasOnlySurplus() {
 				findings[n].Advice = ""
 			}
 		}

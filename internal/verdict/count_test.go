@@ -20,7 +20,7 @@ func TestCountAdvice(t *testing.T) {
 		"too many":                  {check.Count{Want: 3, Have: 4}, map[Kind]int{Missing: 1}, adviceOnSurplus, adviceOnSurplus},
 	} {
 		t.Run(name, func(t *testing.T) {
-			topic := Topic{Totals: c.totals}
+			topic := Topic{Totals: c.totals, Expected: new(uint64(c.count.Want)), committed: uint64(c.count.Have)}
 			topic.Findings = []Finding{topic.countFinding(&c.count)}
 			if got := AfterFailure(Report{Topics: []Topic{topic}}).Topics[0].Findings[0].Advice; got != c.afterFailure {
 				t.Errorf("after a failure: got %q, want %q", got, c.afterFailure)

@@ -20,12 +20,17 @@ const (
 	PromiseAtLeastOnce Promise = "at-least-once"
 )
 
+// A QueryError names an invalid value of a query, and the valid ones.
+type QueryError struct{ Message, Want string }
+
+func (e *QueryError) Error() string { return e.Message + ": want " + e.Want }
+
 // ParsePromise reads exactly-once or at-least-once.
 func ParsePromise(text string) (Promise, error) {
 	if p := Promise(text); p == PromiseExactlyOnce || p == PromiseAtLeastOnce {
 		return p, nil
 	}
-	return "", fmt.Errorf("invalid expect %q: want %s or %s", text, PromiseExactlyOnce, PromiseAtLeastOnce)
+	return "", &QueryError{Message: fmt.Sprintf("invalid expect %q", text), Want: fmt.Sprintf("%s or %s", PromiseExactlyOnce, PromiseAtLeastOnce)}
 }
 
 // Allows reports whether a finding keeps the promise. At least once, a record may be stored twice, or without its client
@@ -60,7 +65,7 @@ const AllIgnored = "nothing was judged, because every topic with records is igno
 // CheckIgnore returns an error unless the text is a pattern of path.Match.
 func CheckIgnore(pattern string) error {
 	if _, err := path.Match(pattern, ""); err != nil || pattern == "" {
-		return fmt.Errorf("invalid ignore %q: want a topic, or a pattern such as '*-changelog'", pattern)
+		return &QueryError{Message: fmt.Sprintf("invalid ignore %q", pattern), Want: "a topic, or a pattern such as '*-changelog'"}
 	}
 	return nil
 }

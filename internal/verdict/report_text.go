@@ -84,13 +84,14 @@ func (t Topic) String() string {
 	if t.Deleted {
 		name += " (deleted)"
 	}
-	fmt.Fprintf(&b, "%s %s\n", name, t.headline())
+	headline, hasDoubts := t.headline()
+	fmt.Fprintf(&b, "%s %s\n", name, headline)
 	for _, kind := range Kinds {
 		t.write(&b, kind)
 	}
 	for _, d := range t.Doubts {
 		fmt.Fprintf(&b, "  doubt  %s\n", d.Text)
-		if len(t.Doubts) > 1 || !strings.Contains(t.headline(), d.DecidedBy) {
+		if len(t.Doubts) > 1 || !hasDoubts {
 			fmt.Fprintf(&b, "    decided by %s\n", d.DecidedBy)
 		}
 	}
@@ -107,28 +108,28 @@ func (t Topic) String() string {
 }
 
 // headline is the state of the topic. It never claims a state without the doubts about it.
-func (t *Topic) headline() string {
+func (t *Topic) headline() (line string, hasDoubts bool) {
 	promise, doubts := "exactly once", unless(t.Doubts)
 	if t.State == AtLeastOnce || t.State == NotExactlyOnce && t.promise == PromiseAtLeastOnce {
 		promise = "at least once"
 	}
 	switch {
 	case t.State == NotExactlyOnce && t.strict && !t.failed():
-		return fmt.Sprintf("fails the strict check (seed %d): it is %s%s", t.Seed, promise, doubts)
+		return fmt.Sprintf("fails the strict check (seed %d): it is %s%s", t.Seed, promise, doubts), true
 	case t.State == NotExactlyOnce:
-		return fmt.Sprintf("is not %s (seed %d)", promise, t.Seed)
+		return fmt.Sprintf("is not %s (seed %d)", promise, t.Seed), false
 	case t.State == Pending && t.Pending == 0:
-		return "is pending: not everything could be judged"
+		return "is pending: not everything could be judged", false
 	case t.State == Pending:
-		return "is pending: a client may still send " + text.Plural(t.Pending, "record", "records")
+		return "is pending: a client may still send " + text.Plural(t.Pending, "record", "records"), false
 	case t.Counts.Batches == 0 && t.read:
-		return "is " + promise + doubts + ": it was only read"
+		return "is " + promise + doubts + ": it was only read", true
 	case t.Counts.Batches == 0:
-		return "has no records"
+		return "has no records", false
 	case t.Counts.Records == t.Counts.Aborted:
-		return "has no committed records: " + t.Counts.summary()
+		return "has no committed records: " + t.Counts.summary(), false
 	}
-	return "is " + promise + doubts + ": " + t.Counts.summary()
+	return "is " + promise + doubts + ": " + t.Counts.summary(), true
 }
 
 // write writes the first findings of a kind. If findings in a row have the same cause or advice, it writes that once,

@@ -2,13 +2,13 @@ package web
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
 	"net/url"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/fault"
@@ -99,8 +99,10 @@ func extendDeadline(w http.ResponseWriter, wait time.Duration) {
 func parseQuery(values url.Values) (q verdict.Query, err error) {
 	q.Topics, q.Expect, q.Ignore = values["topic"], verdict.Promise(values.Get("expect")), values["ignore"]
 	if err := q.Check(); err != nil {
-		message, want, _ := strings.Cut(err.Error(), ": want ")
-		return q, badRequest(message, want, "")
+		if invalid, ok := errors.AsType[*verdict.QueryError](err); ok {
+			return q, badRequest(invalid.Message, invalid.Want, "")
+		}
+		return q, badRequest(err.Error(), "", "")
 	}
 	if q.Wait, err = parseDuration(values, "wait"); err != nil {
 		return q, err
