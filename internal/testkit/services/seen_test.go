@@ -2,6 +2,7 @@ package services
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -160,7 +161,10 @@ func TestExpiredRecords(t *testing.T) {
 					if p.env["FENCEPOST_CELL"] != cmp.Or(cellOfRecord, "none") {
 						return
 					}
-					err := server.Of(p.world.Broker).Backend.CreateTopic("events", 1, map[string]string{"retention.ms": "60000"})
+					var err error
+					if s := server.Of(p.world.Broker); !slices.Contains(s.Topics(), "events") { // a restart finds it
+						err = s.Backend.CreateTopic("events", 1, map[string]string{"retention.ms": "60000"})
+					}
 					if err = cmp.Or(err, (&client{proc: p}).newProducer(nil).write("events", []byte("from 1970"))); err != nil {
 						t.Error(err)
 					}
