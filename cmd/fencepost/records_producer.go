@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net/netip"
 	"time"
@@ -23,7 +22,7 @@ import (
 // usualBroker is the address of Kafka that most programs have in their code.
 var usualBroker = netip.MustParseAddrPort("127.0.0.1:9092")
 
-// chooseConfinement turns confinement off where it is not possible. It returns an error for sudo, and if the producer could then reach a broker at the usual address.
+// chooseConfinement turns confinement off where it is not possible. It returns an error if the producer could then reach a broker at the usual address.
 func (f *saveFlags) chooseConfinement(cmd *cobra.Command, producer []string, usual netip.AddrPort) error {
 	if !f.confines {
 		return nil
@@ -31,9 +30,6 @@ func (f *saveFlags) chooseConfinement(cmd *cobra.Command, producer []string, usu
 	reason := confine.Check(producer)
 	if reason == nil {
 		return nil
-	}
-	if errors.Is(reason, confine.ErrSetuid) {
-		return fmt.Errorf("%w. To let the producer reach any server, add --confine=false", reason)
 	}
 	if _, isFree := otherserver.Probe(cmd.Context(), usual); !isFree {
 		return fmt.Errorf("the producer may write to your own Kafka at %s, and cannot be confined, because %w. Stop that broker, or add --confine=false", usual, reason)

@@ -287,7 +287,7 @@ func TestConfineInit(t *testing.T) {
 		if err := os.Chmod(sudo, os.ModeSetuid|0o700); err != nil {
 			t.Fatal(err)
 		}
-		for command, starts := range map[string]bool{"init": false, "records out --save out": false, "init --confine=false": true} {
+		for command, starts := range map[string]bool{"init": false, "init --confine=false": true} {
 			dir := projectWith(t, "")
 			output, _ := inProject(t, dir, append(strings.Fields(command), "--", "sh", "-c", "true && "+sudo)...)
 			if _, err := os.Stat(filepath.Join(dir, "started")); (err == nil) != starts || !starts && !strings.Contains(output, "--confine=false") {

@@ -129,7 +129,8 @@ func isDatabaseFile(s setting) bool {
 func (p *Project) canCopy(s setting, at realdata.Database) bool {
 	switch {
 	case at.IsFile:
-		p.Obstacles = append(p.Obstacles, s.String()+" names a database in a file, of which the runs get no copy: "+at.Recipe)
+		p.Obstacles = append(p.Obstacles, s.String()+" names a database in a file, of which the runs get no copy: "+at.Recipe+
+			". Complete the commented lines in "+FileName+", and copy any rows that it needs with setup")
 		own := "{dir}/app.db"
 		if scheme, _, isURL := strings.Cut(s.value, ":"); isURL {
 			own = scheme + ":///" + own

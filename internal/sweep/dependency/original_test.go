@@ -6,6 +6,7 @@ import (
 	"fmt"
 	osexec "os/exec"
 	"path"
+	"slices"
 	"strings"
 	"testing"
 
@@ -47,7 +48,12 @@ func testPostgresChanges(t *testing.T, pg *servertest.Postgres) {
 	// VACUUM shrinks the large table, because most of its rows are dead.
 	url := pg.NewDatabase(t, paid+"CREATE TABLE large AS SELECT id, id extra FROM generate_series(1, 50000) id; DELETE FROM large WHERE id > 10")
 	run := func(sql string) { servertest.MustQuery(t, url, sql) }
-	testChanges(t, url, run, append([]change{{"VACUUM (FREEZE, ANALYZE)", ""}}, changesOfTables...))
+	testChanges(t, url, run, slices.Concat([]change{{"VACUUM (FREEZE, ANALYZE)", ""}}, changesOfTables, []change{
+		{"CREATE TYPE status AS ENUM ('new'); ALTER TABLE paid ADD status status", `table "paid"`},
+		{"ALTER TYPE status ADD VALUE 'done'", `table "paid"`},
+		{"CREATE POLICY everyone ON paid USING (true)", `table "paid"`},
+		{"ALTER TABLE paid ENABLE ROW LEVEL SECURITY", `table "paid"`},
+	}))
 }
 
 func testMySQLChanges(t *testing.T, my *servertest.MySQL) {

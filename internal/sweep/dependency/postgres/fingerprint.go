@@ -13,7 +13,9 @@ import (
 const fingerprintQuery = `
 SELECT CASE WHEN n.nspname = 'public' THEN c.relname ELSE n.nspname || '.' || c.relname END,
 	format('%I.%I', n.nspname, c.relname),
-	concat_ws(' ', c.relfilenode,
+	concat_ws(' ', c.relfilenode, c.relrowsecurity,
+		ARRAY(SELECT xmin::text FROM pg_policy WHERE polrelid = c.oid ORDER BY oid),
+		ARRAY(SELECT enumlabel FROM pg_enum JOIN pg_attribute ON atttypid = enumtypid WHERE attrelid = c.oid ORDER BY 1),
 		ARRAY(SELECT xmin::text FROM pg_attribute WHERE attrelid = c.oid AND attnum > 0 ORDER BY attnum),
 		ARRAY(SELECT oid FROM pg_constraint WHERE conrelid = c.oid ORDER BY 1),
 		ARRAY(SELECT indexrelid FROM pg_index WHERE indrelid = c.oid ORDER BY 1),
