@@ -28,6 +28,11 @@ func TestVerdictFaultMatrix(t *testing.T) {
 		{"confluent-kafka", "socket.timeout.ms=500 reconnect.backoff.max.ms=100 message.timeout.ms=5000 " + commandtest.NoRebootstrap, "enable.idempotence=true"},
 	} {
 		for j, action := range []string{"disconnect", "drop", "error NOT_LEADER_OR_FOLLOWER", "error INVALID_RECORD", "delay 1200ms", "delay 700ms, disconnect"} {
+			c := c
+			if strings.HasPrefix(action, "error") {
+				// An error needs no timeout. On a busy machine, kafkajs may give up on a prompt response and keep its connection, which no broker sees.
+				c.settings = strings.TrimPrefix(c.settings, "requestTimeout=500 ")
+			}
 			for k, phase := range []string{"before", "after"} {
 				variant, turn := 0, (i+j+3*k)%6
 				for _, schedule := range []string{"nth=2", "attempt=1 times=all", "nth=2 times=3"} {
