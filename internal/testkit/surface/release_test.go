@@ -72,7 +72,7 @@ const (
 )
 
 var removals = []edit{
-	{"go", "*.go", "func (b *Broker) Release(", "func (b *Broker) Resume(", "Broker.Release: func(string) (error)"},
+	{"go", "kafkatest/*.go", "func (b *Broker) Release(", "func (b *Broker) Resume(", "Broker.Release: func(string) (error)"},
 	{"command", "cmd/fencepost/*.go", `"rebalance GROUP"`, `"shuffle GROUP"`, "fencepost rebalance"},
 	{"command", "cmd/fencepost/*.go", `"idle-timeout"`, `"idle"`, "fencepost --idle-timeout VALUE"},
 	{"command", "cmd/fencepost/*.go", "`console|json`", "`console`", "fencepost --log-format json"},
@@ -95,7 +95,7 @@ var removals = []edit{
 }
 
 var additions = []edit{
-	{"go", "*.go", "type Broker struct {", "type Broker struct {\nExtra int", "Broker.Extra: int"},
+	{"go", "kafkatest/*.go", "type Broker struct {", "type Broker struct {\nExtra int", "Broker.Extra: int"},
 	{"command", "cmd/fencepost/*.go", `"rebalance GROUP",`, `"shuffle GROUP", Aliases: []string{"rebalance"}, Hidden: true,`, "fencepost shuffle"},
 	{"http", openAPIFile, "\n  /healthz:", "\n  /extra:\n    get: {summary: Extra}\n  /healthz:", "GET /extra"},
 	{"scenario", schemaFile, `"brokers": {`, `"extra": {}, "brokers": {`, "scenario.extra"},
