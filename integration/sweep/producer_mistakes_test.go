@@ -1,3 +1,5 @@
+//go:build unix
+
 package sweep_test
 
 import (
