@@ -11,7 +11,7 @@ import (
 	"strings"
 )
 
-// A goroutine is one entry of a stack dump. Only messages depend on its content.
+// A goroutine is one entry of a stack dump. The dump also decides whether a run has left goroutines behind, so the tests must notice a new format.
 type goroutine struct {
 	bubble    string // its number, "" for none
 	state     string // such as "select" or "sync.Mutex.Lock"

@@ -34,7 +34,9 @@ func Sweep(t *testing.T, produce func(ctx context.Context, b *kafkatest.Broker) 
 	if config.AtOnce < 0 {
 		t.Fatalf("fencepost: invalid RealTime(%d): want the number of cells at a time, or 0 for all", config.AtOnce)
 	}
-	emptyPools() // of what earlier tests have left
+	if !config.RealTime {
+		emptyPools() // of what earlier tests have left
+	}
 
 	// This run is no subtest, because a cell that go test -run selects needs it, too.
 	plain := run{produce: produce, options: config.Broker, realTime: config.RealTime, limit: times.baseLimit, grace: times.grace, realLimit: realLimit}

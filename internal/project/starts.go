@@ -155,7 +155,8 @@ func (p *Project) learnFrom(s *sweep.Start, files textFiles) (next learned, isNe
 	}
 	// In CI, the job's DATABASE_URL may be enough for a start, but the scenario was written with the service's variables.
 	lacksVariables := p.options.NeedsVariables && p.variables == nil
-	if p.hasSkippedService && !isNew && (lacksRemedy || lacksVariables) {
+	serviceMayHelp := p.hasSkippedService && (lacksRemedy || lacksVariables)
+	if serviceMayHelp && !isNew {
 		next.needsService, isNew = true, true
 	}
 	return next, isNew

@@ -4,29 +4,36 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/fencepostmq/fencepost/internal/text"
 )
 
 // This file words a report for a Go test, which has options in place of flags. api is the package of those options: kafkatest or fencepost.
 
 // optionsOfFlags has the option for each flag that a message of the broker names. A flag with its value comes before the flag alone.
-var optionsOfFlags = []struct{ flag, option string }{
-	{"expect at-least-once", `Expect("at-least-once")`},
-	{"identity key", `Identity("key")`},
-	{"identity", "Identity"},
-	{"records 0", "ExpectRecords(topic, 0)"},
-	{"records", "ExpectRecords"},
-	{"ordered", "Ordered"},
-	{"brokers", "Brokers"},
-	{"listen ADDR=ADVERTISED", `Listen("ADDR=ADVERTISED")`},
-	{`topic (\S+)`, `Topic("$2", 1)`},
-	{`kafka-version (\S+)`, `KafkaVersion("$2")`},
+var optionsOfFlags = []struct {
+	flag   func() *regexp.Regexp
+	option string
+}{
+	{flagPattern("expect at-least-once"), `Expect("at-least-once")`},
+	{flagPattern("identity key"), `Identity("key")`},
+	{flagPattern("identity"), "Identity"},
+	{flagPattern("records 0"), "ExpectRecords(topic, 0)"},
+	{flagPattern("records"), "ExpectRecords"},
+	{flagPattern("ordered"), "Ordered"},
+	{flagPattern("brokers"), "Brokers"},
+	{flagPattern("listen ADDR=ADVERTISED"), `Listen("ADDR=ADVERTISED")`},
+	{flagPattern(`topic (\S+)`), `Topic("$2", 1)`},
+	{flagPattern(`kafka-version (\S+)`), `KafkaVersion("$2")`},
 }
+
+func flagPattern(flag string) func() *regexp.Regexp { return text.Regexp(`(^|[ (])--` + flag) }
 
 // SentenceInGo returns a sentence with options in place of flags.
 func SentenceInGo(sentence, api string) string {
 	for _, o := range optionsOfFlags {
 		if strings.Contains(sentence, "--") {
-			sentence = regexp.MustCompile(`(^|[ (])--`+o.flag).ReplaceAllString(sentence, "${1}"+api+"."+o.option)
+			sentence = o.flag().ReplaceAllString(sentence, "${1}"+api+"."+o.option)
 		}
 	}
 	return sentence
