@@ -35,8 +35,8 @@ func Read(path string) (map[string]string, error) {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
 	expanded, room := make(map[string]string, len(values)), MaxSize
-	for name, value := range values {
-		expanded[name] = expand(value, values, maxDepth, &room)
+	for name := range values {
+		expanded[name] = values.expand(name, maxDepth, &room)
 	}
 	if room < 0 {
 		return nil, fmt.Errorf("%s: its references add more than %d bytes", path, MaxSize)
@@ -45,12 +45,23 @@ func Read(path string) (map[string]string, error) {
 	return expanded, nil
 }
 
-func expand(value string, values map[string]string, depth int, room *int) string {
-	return reference().ReplaceAllStringFunc(value, func(found string) string {
+// expand returns the last value of a name, with its references replaced. It hides that value meanwhile, so that V=${V}b finds the V before it.
+func (values assignments) expand(name string, depth int, room *int) string {
+	all := values[name]
+	if len(all) == 0 || depth < 0 || *room < 0 {
+		return ""
+	}
+	values[name] = all[:len(all)-1]
+	defer func() { values[name] = all }()
+	return reference().ReplaceAllStringFunc(all[len(all)-1], func(found string) string {
 		m := reference().FindStringSubmatch(found)
 		replacement := os.Getenv(m[1])
-		if replacement == "" && depth > 0 && *room >= 0 {
-			replacement = expand(values[m[1]], values, depth-1, room)
+		switch {
+		case replacement != "":
+		case m[1] == name: // a list of options may grow in more than maxDepth lines
+			replacement = values.expand(name, depth, room)
+		default:
+			replacement = values.expand(m[1], depth-1, room)
 		}
 		*room -= 1 + len(replacement)
 		return cmp.Or(replacement, m[2])

@@ -54,13 +54,31 @@ func TestValues(t *testing.T) {
 	}
 }
 
+func TestRepeatedName(t *testing.T) {
+	t.Setenv("V", "")
+	t.Setenv("W", "")
+	for _, c := range []struct{ content, want string }{
+		{"V=a\nV=${V}b", "ab"},
+		{"V=${V}b", "b"},
+		{"V=a\nV=${V:-b}", "a"},
+		{"V=a\nW=${V}\nV=${W}b", "ab"},
+		{"W=a\nW=${W}b\nV=${W}${W}", "abab"},
+		{"W=a\nV=${W}\nW=b", "b"},
+		{strings.Repeat("V=${V}b\n", 30), strings.Repeat("b", 30)},
+	} {
+		if got, err := read(t, c.content); got["V"] != c.want {
+			t.Errorf("%q: got %q and %v, want %q", c.content, got, err, c.want)
+		}
+	}
+}
+
 func TestErrors(t *testing.T) {
 	for content, want := range map[string]string{
 		"A=1\nB=\"s3cret\n":                 "line 2: want NAME=VALUE",
 		"A='1\n2'\nB=\"a\"s3cret":           "line 3",
 		"=s3cret":                           "line 1",
 		"s3cret!\n":                         "line 1",
-		"A=" + strings.Repeat("${A}x", 100): "its references add more than",
+		strings.Repeat("A=${A}${A}x\n", 50): "its references add more than",
 		strings.Repeat("A=1\n", maxLines+1): "at most",
 	} {
 		if _, err := read(t, content); err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "s3cret") {

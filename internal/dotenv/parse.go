@@ -27,19 +27,26 @@ var (
 
 // Parse returns the variables of a text, and leaves the references in their values as they are.
 func Parse(content string) (map[string]string, error) {
-	values, literals, err := parse(content)
+	assigned, literals, err := parse(content)
+	values := map[string]string{}
+	for name, all := range assigned {
+		values[name] = all[len(all)-1]
+	}
 	maps.Copy(values, literals)
 	return values, err
 }
 
-func parse(content string) (values, literals map[string]string, err error) {
+// assignments has all values of each name, in the order of the file.
+type assignments map[string][]string
+
+func parse(content string) (values assignments, literals map[string]string, err error) {
 	if strings.Count(content, "\n") >= maxLines {
 		return nil, nil, fmt.Errorf("want at most %d lines", maxLines)
 	}
 	if strings.Contains(content, "\x00") {
 		return nil, nil, errors.New("it is no text")
 	}
-	values, literals = map[string]string{}, map[string]string{}
+	values, literals = assignments{}, map[string]string{}
 	for rest := content; rest != ""; {
 		line, after, _ := strings.Cut(rest, "\n")
 		if noAssignment().MatchString(strings.TrimSpace(line)) {
@@ -62,7 +69,7 @@ func parse(content string) (values, literals map[string]string, err error) {
 }
 
 // readAssignments reads up to a comment or the end of a line. A line may have several variables, as in A="1" B="2".
-func readAssignments(s string, values map[string]string) (rest string, ok bool) {
+func readAssignments(s string, values assignments) (rest string, ok bool) {
 	for s != "" && s[0] != '\n' && s[0] != '#' {
 		m := assignment().FindStringSubmatch(s)
 		if m == nil {
@@ -72,7 +79,8 @@ func readAssignments(s string, values map[string]string) (rest string, ok bool) 
 		if !ok {
 			return "", false
 		}
-		values[strings.TrimSpace(m[1])] = value
+		name := strings.TrimSpace(m[1])
+		values[name] = append(values[name], value)
 		s = trimBlanks(after)
 	}
 	return s, true
