@@ -8,14 +8,12 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/originals"
 )
 
-// Original returns the user's data of which the runs get copies. ok is false if there is none.
+// Original returns the user's data of which the runs get copies, for one Watch. ok is false if there is none.
 func (s *Server) Original() (source originals.Source, ok bool) {
 	source.Name = "the original of " + s.spec.Name
 	source.Remedy = fmt.Sprintf("give the program and commands such as --setup the URL of the copy, {%s}", s.spec.Name)
 	if redis, isRedis := s.upstream.(redisServer); isRedis {
-		source.Take = func(ctx context.Context) (originals.Fingerprint, error) {
-			return rediscopy.Fingerprint(ctx, redis.address)
-		}
+		source.Take = (&rediscopy.Fingerprinter{Address: redis.address}).Take
 	} else if s.guard != nil {
 		source.Take = s.guard.fingerprint
 	}

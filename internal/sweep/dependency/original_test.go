@@ -18,8 +18,9 @@ import (
 type change struct{ statement, part string }
 
 func testChanges(t *testing.T, url string, run func(statement string), changes []change) {
-	source, _ := open(t, "DB="+url, Options{}).Original()
+	server := open(t, "DB="+url, Options{})
 	for _, c := range changes {
+		source, _ := server.Original()
 		var got string
 		w := originals.Begin(t.Context(), func(warning string) { got += warning }, source)
 		run(c.statement)
@@ -80,5 +81,9 @@ func TestRedisOriginal(t *testing.T) {
 		{"SADD seen new", `key "seen" in database 0`},
 		{"SET cart:ana@example.com 21", `keys "cart:*" in database 0`},
 		{"SELECT 3\nSET 0a1b2c 1", "keys in database 3"},
+		{"SET login:1 a EX 2592000\nSELECT 4\nSET login:1 a EX 2592000", ""},
+		{"SET login:1 b EX 5000000", ""},
+		{"SELECT 4\nFLUSHDB", `keys "login:*" in database 4`},
+		{"RENAME login:1 login:2", `keys "login:*" in database 0`},
 	})
 }

@@ -8,11 +8,12 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
-// SQLiteFiles returns the databases that are in a folder now, whatever their names. A file that a run creates has no data of the user.
+// SQLiteFiles returns the databases that are in a folder now. A file that a run creates has no data of the user.
 func SQLiteFiles(dir string) Source {
 	paths := findSQLite(cmp.Or(dir, "."))
 	take := func(context.Context) (Fingerprint, error) {
@@ -45,6 +46,14 @@ const maxEntries = 20_000
 // skippedFolder matches hidden folders, installed libraries, and the {dir} of another sweep.
 var skippedFolder = text.Regexp(`^(?:\..*|node_modules|site-packages|fencepost-\d+)$`)
 
+// isToolFile guesses that a hidden file belongs to a tool, as .coverage does. But .dev.db may have the user's data.
+func isToolFile(name string) bool { return strings.HasPrefix(name, ".") && !HasDatabaseExtension(name) }
+
+var extension = text.Regexp(`^[^:]+\.(?:db|sqlite3?|duckdb)$`)
+
+// HasDatabaseExtension reports whether a file is named as databases usually are.
+func HasDatabaseExtension(path string) bool { return extension().MatchString(path) }
+
 // findSQLite goes level by level, so that a large folder of build output does not hide the files beside it.
 func findSQLite(root string) (paths []string) {
 	room, open := maxEntries, openFiles()
@@ -54,7 +63,7 @@ func findSQLite(root string) (paths []string) {
 			path := filepath.Join(queue[0], entry.Name())
 			if entry.IsDir() && !skippedFolder().MatchString(entry.Name()) {
 				queue = append(queue, path)
-			} else if isSQLite(path, open) {
+			} else if !isToolFile(entry.Name()) && isSQLite(path, open) {
 				paths = append(paths, path)
 			}
 		}

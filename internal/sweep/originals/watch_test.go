@@ -52,7 +52,7 @@ func TestSQLiteFiles(t *testing.T) {
 		}
 	}
 	const keepLog, insert = ".dbconfig no_ckpt_on_close on", "INSERT INTO paid VALUES (1)"
-	for _, file := range []string{"data/no-extension", "logged.db", "removed.db", "read.db", ".cache/tool.db", "fencepost-17/run.db"} {
+	for _, file := range []string{"data/no-extension", "logged.db", "removed.db", "read.db", ".cache/tool.db", "fencepost-17/run.db", ".coverage", ".coverage.host.17", ".dev.db"} {
 		run(file, "PRAGMA journal_mode = WAL", "CREATE TABLE paid (cents)")
 	}
 	w := Begin(t.Context(), func(string) {}, SQLiteFiles(""))
@@ -60,7 +60,12 @@ func TestSQLiteFiles(t *testing.T) {
 	run("new.db", "CREATE TABLE paid (cents)")
 	run(".cache/tool.db", insert)
 	run("fencepost-17/run.db", insert)
+	run(".coverage", insert)
+	run(".coverage.host.17", insert)
 	want(t, w.End())
+
+	run(".dev.db", insert)
+	want(t, w.End(), `changed: file ".dev.db".`)
 
 	run("data/no-extension", insert)
 	run("logged.db", keepLog, insert)

@@ -6,38 +6,67 @@ import (
 	"hash/fnv"
 	"net"
 	"slices"
+	"strconv"
+	"time"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency/address"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
-// Fingerprint returns a text for each group of a server's keys, which differs after a write. It leaves out the keys that expire.
-func Fingerprint(ctx context.Context, a address.Address) (map[string]string, error) {
-	c, err := dial(ctx, net.JoinHostPort(a.HostPort()), MaxBytes)
+// minTimeLeft is how long before its expiry a key must be gone to count as a change. With less, it may be a lock that another client has released.
+const minTimeLeft = time.Hour
+
+// A Fingerprinter takes the fingerprints of one server, one at a time.
+type Fingerprinter struct {
+	Address address.Address
+
+	firstExpiries map[keyID]time.Time // nil before the first fingerprint
+}
+
+type keyID struct{ group, name string }
+
+// Take returns a text for each group of keys, which differs after a write. A key that expires counts only if the first call has seen it
+// and it is gone early, because another client may fill a cache or renew a heartbeat at any time.
+func (f *Fingerprinter) Take(ctx context.Context) (map[string]string, error) {
+	c, err := dial(ctx, net.JoinHostPort(f.Address.HostPort()), MaxBytes)
 	if err != nil {
 		return nil, err
 	}
 	defer c.close()
 	var now Original
-	if err := now.logIn(c, a); err != nil {
+	if err := now.logIn(c, f.Address); err != nil {
 		return nil, err
 	}
 	if err := now.readKeys(c); err != nil {
 		return nil, err
 	}
 	hashes, number := map[string][]uint64{}, ""
+	expiries := map[keyID]time.Time{}
 	for _, command := range now.content {
 		if command[0] == "SELECT" {
 			number = command[1]
-		} else if key, ttl, dump := command[1], command[2], command[3]; ttl == "0" {
-			group := groupOf(key) + " in database " + number
+			continue
+		}
+		key, ttl, dump := command[1], command[2], command[3]
+		group := groupOf(key) + " in database " + number
+		if millis, _ := strconv.ParseInt(ttl, 10, 64); millis > 0 {
+			expiries[keyID{group, key}] = time.UnixMilli(time.Now().UnixMilli() + millis)
+		} else {
 			hashes[group] = append(hashes[group], hashOf(key, dump))
 		}
+	}
+	if f.firstExpiries == nil {
+		f.firstExpiries = expiries
 	}
 	all := make(map[string]string, len(hashes))
 	for group, list := range hashes {
 		slices.Sort(list)
 		all[group] = fmt.Sprint(slices.Compact(list)) // SCAN may return a key twice
+	}
+	for key, expiry := range f.firstExpiries {
+		if _, exists := expiries[key]; !exists && time.Until(expiry) > minTimeLeft {
+			all[key.group] = "a key is gone"
+		}
 	}
 	return all, nil
 }
