@@ -115,14 +115,12 @@ func (p *Project) isNameWithoutServer(s setting) bool {
 	return !slices.ContainsFunc(p.databases, func(c copied) bool { return c.Name == s.value })
 }
 
-var databaseExtension = text.Regexp(`^[^:]+\.(?:db|sqlite3?|duckdb)$`)
-
 // isDatabaseFile reports whether a setting has the path of a database: by the header of SQLite, or by its extension.
 func isDatabaseFile(s setting) bool {
 	if info, err := os.Stat(s.value); err != nil || !info.Mode().IsRegular() {
-		return s.source != inEnvironment && databaseExtension().MatchString(s.value) && !hostName().MatchString(s.name) && !strings.Contains(s.name, "TOPIC")
+		return s.source != inEnvironment && originals.HasDatabaseExtension(s.value) && !hostName().MatchString(s.name) && !strings.Contains(s.name, "TOPIC")
 	}
-	return originals.HasSQLiteHeader(s.value) || s.source != inEnvironment && databaseExtension().MatchString(s.value)
+	return originals.HasSQLiteHeader(s.value) || s.source != inEnvironment && originals.HasDatabaseExtension(s.value)
 }
 
 // canCopy reports whether each run can get a copy of a database. Otherwise it says so.
@@ -338,7 +336,7 @@ func (p *Project) schemeAt(host, port string) string {
 // addLogin adds a dependency whose URL is in the file, and says how the sweep gets its password.
 func (p *Project) addLogin(name, target string, at realdata.Database, from, password setting) {
 	p.addDependency(name, name+"="+target, at, from)
-	p.Program.Dependencies[len(p.Program.Dependencies)-1] = name + "=" + spec.WithPassword(target, password.value)
+	p.Program.Dependencies[len(p.Program.Dependencies)-1] = name + "=" + spec.WithPassword(target, password.exact())
 	p.passPassword(name, spec.ClientVariable(target), password)
 }
 

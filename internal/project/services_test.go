@@ -57,12 +57,13 @@ func TestComposeHosts(t *testing.T) {
 		"DB_URL=postgres://postgres:s3cret@db/postgres":                  {dependency: want},
 		`DB_URL="host=db user=postgres password=s3cret dbname=postgres"`: {dependency: want},
 		"DB_HOST=db\nDB_PORT=5432" + login:                               {dependency: want},
-		"DB_HOST=db" + login:                                             {dependency: want},
-		"STORE_ADDR=cache:6379":                                          {dependency: "STORE_URL=redis://127.0.0.1:6001"},
-		"KAFKA_HOST=kafka\nKAFKA_PORT=9092\nDRIVER=postgres":             {},
-		"DB_URL=postgres://app@hidden/shop":                              {refused: "publish one under ports"},
-		"SEARCH=http://localhost:6333":                                   {refused: "the service vectors, of which the runs get no copy"},
-		"SEARCH=http://vectors:6333":                                     {refused: "the service vectors, of which the runs get no copy"},
+		`DB_URL="postgres://postgres:s3cret@127.0.0.1:6000/postgres\n"`:  {dependency: want},
+		"DB_HOST=db" + login:                                 {dependency: want},
+		"STORE_ADDR=cache:6379":                              {dependency: "STORE_URL=redis://127.0.0.1:6001"},
+		"KAFKA_HOST=kafka\nKAFKA_PORT=9092\nDRIVER=postgres": {},
+		"DB_URL=postgres://app@hidden/shop":                  {refused: "publish one under ports"},
+		"SEARCH=http://localhost:6333":                       {refused: "the service vectors, of which the runs get no copy"},
+		"SEARCH=http://vectors:6333":                         {refused: "the service vectors, of which the runs get no copy"},
 	} {
 		for file, app := range map[string]string{".env": "", "app.env": "  app: {build: ., env_file: app.env}"} {
 			p := readConfined(t, map[string]string{"compose.yaml": servers + app, file: variables}, Options{Command: []string{"./billing"}})
@@ -75,7 +76,7 @@ func TestComposeHosts(t *testing.T) {
 }
 
 func TestComposeVariablesStayAsTheyAre(t *testing.T) {
-	for _, value := range []string{`a "b" #c`, `"`, `it's`, `^\d+\n$`, `c:\`, "a\nb", "pa$word", "dlq.${topic}", ""} {
+	for _, value := range []string{`a "b" #c`, `"`, `it's`, `^\d+\n$`, `c:\`, "a\nb", "pa$word", "dlq.${topic}", "", "Bearer ", " ", "\tkey\n"} {
 		app := fmt.Sprintf("  app: {build: ., environment: {V: %q}}", strings.ReplaceAll(value, "$", "$$"))
 		dependenciesOf(t, readConfined(t, map[string]string{"compose.yaml": servers + app}, Options{Command: []string{"./billing"}}))
 		if got, err := dotenv.Read(OwnEnvFile); got["V"] != value || err != nil {
@@ -87,6 +88,7 @@ func TestComposeVariablesStayAsTheyAre(t *testing.T) {
 func TestAsCompose(t *testing.T) {
 	type files = map[string]string
 	const app = "  app: {build: ., environment: [V=base]}"
+	const joined = "  app: {build: ., environment: [V=$A$B$C]}"
 	const override = "services: {app: {environment: [V=dev]}}"
 	const profiles = `  app: {build: ., environment: ["V=redis://store"]}
   a: {image: redis, hostname: store, ports: ["7001:6379"], profiles: [a]}
@@ -96,6 +98,8 @@ func TestAsCompose(t *testing.T) {
 		files                         files
 	}{
 		"COMPOSE_FILE in .env": {services: app, files: files{"dev.yaml": override, ".env": "COMPOSE_PATH_SEPARATOR=,\nCOMPOSE_FILE=compose.yaml,dev.yaml"}, want: "dev"},
+		"COMPOSE_ENV_FILES":    {services: joined, files: files{"environment": "COMPOSE_ENV_FILES=a,b", "a": "A=1\nB=1", "b": "B=2", ".env": "C=3"}, want: "12"},
+		"a missing env file":   {services: joined, files: files{"environment": "COMPOSE_ENV_FILES=a", ".env": "C=3"}, want: "3"},
 		"two files":            {services: app, files: files{"dev.yaml": override}, flags: "compose.yaml dev.yaml", want: "dev"},
 		"the name":             {services: "  app: {build: ., environment: [V=$COMPOSE_PROJECT_NAME]}\nname: shop", want: "shop"},
 		"no name":              {files: files{"注文/c.yaml": "services: {app: {build: .., environment: [V=1]}}"}, flags: "注文/c.yaml", want: "1"},

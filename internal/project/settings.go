@@ -20,6 +20,7 @@ import (
 // A setting is a variable, an argument, or a property of Spring. Its name is that of a variable: DB_URL for --db-url and for db.url.
 type setting struct {
 	name, value string
+	untrimmed   string // the value as the source of a variable has it
 	key         string // the name as its source has it
 	source      string // a file, inEnvironment or inCommand
 	isProperty  bool
@@ -37,6 +38,14 @@ const (
 )
 
 func (s setting) String() string { return s.key + " in " + s.source }
+
+// exact returns the value with the spaces around it, as in PREFIX="Bearer ", unless init has replaced the value.
+func (s setting) exact() string {
+	if strings.TrimSpace(s.untrimmed) == s.value {
+		return s.untrimmed
+	}
+	return s.value
+}
 
 // settings has those that win first.
 type settings []setting
@@ -101,6 +110,8 @@ func (t *table) add(values map[string]string, source string, isProperty bool) {
 		s := setting{name: key, key: key, value: strings.TrimSpace(values[key]), source: source, isProperty: isProperty}
 		if isProperty {
 			s.name = variableOf(key)
+		} else {
+			s.untrimmed = values[key]
 		}
 		t.append(s)
 	}

@@ -34,10 +34,10 @@ func (p *Project) chooseEnvFile(isSafe bool) {
 	values, own := map[string]string{}, map[string]string{}
 	for _, s := range slices.Backward(p.settings.all) {
 		if p.isInEnvFile(s) {
-			values[s.name] = s.value
+			values[s.name] = s.exact()
 		}
 		if s.source == p.envFile {
-			own[s.name] = cmp.Or(s.written, s.value)
+			own[s.name] = s.untrimmed
 		}
 	}
 	maps.Copy(values, p.passwords)
@@ -66,7 +66,7 @@ func (p *Project) passPassword(dependency, clientVariable string, password setti
 	case password.value == "":
 	case known.value == password.value && isExact && p.isPassedOn(known):
 	case password.source != inEnvironment && cmp.Or(p.settings.get(names[0]).value, password.value) == password.value:
-		p.passwords[names[0]] = password.value
+		p.passwords[names[0]] = password.exact()
 	default: // a password of the shell is not written to a file, and a variable of the program keeps its value
 		p.Missing = append(p.Missing, fmt.Sprintf("set the variable %s to the password of %s, with which the sweep copies the database", clientVariable, password))
 	}

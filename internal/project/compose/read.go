@@ -30,14 +30,14 @@ func init() {
 }
 
 // Read reads compose files, of which a later one overrides the earlier ones. Without paths, it takes those that Compose would take, if any.
-// envFile is "" for .env.
+// envFile is "" for the files of COMPOSE_ENV_FILES, or else .env.
 func Read(ctx context.Context, paths []string, envFile string) (File, error) {
 	f := File{byHost: map[string]*Service{}, byPort: map[string]containerPort{}}
 	paths = slices.DeleteFunc(slices.Clone(paths), func(path string) bool { return path == "" }) // as from an unset variable
 	for _, path := range paths {
 		f.flags = append(f.flags, "-f", path)
 	}
-	var envFiles []string
+	envFiles := envFilesOfShell()
 	if envFile != "" {
 		envFiles, f.flags = []string{envFile}, append(f.flags, "--env-file", envFile)
 	}
@@ -65,6 +65,16 @@ func Read(ctx context.Context, paths []string, envFile string) (File, error) {
 		return File{}, fmt.Errorf("%s cannot be read; to see why, run %s", f.Paths[0], f.Command("config"))
 	}
 	return f, nil
+}
+
+// envFilesOfShell returns the files of COMPOSE_ENV_FILES, which the library leaves to its caller. A fresh clone may lack some.
+func envFilesOfShell() (paths []string) {
+	for path := range strings.SplitSeq(os.Getenv("COMPOSE_ENV_FILES"), ",") {
+		if _, err := os.Stat(path); err == nil {
+			paths = append(paths, path)
+		}
+	}
+	return paths
 }
 
 // tryDotEnv returns no error, because a project without a compose file may have a .env that only its program can read.

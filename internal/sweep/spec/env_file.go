@@ -39,7 +39,8 @@ func (p *Program) Resolve() error {
 			continue // dependency.Parse has the error
 		}
 		if !hasURL {
-			if target = address.FromKeywords(cmp.Or(values[name], os.Getenv(name))); target == "" {
+			value := strings.TrimSpace(cmp.Or(values[name], os.Getenv(name))) // a block of YAML ends with a newline
+			if target = address.FromKeywords(value); target == "" {
 				return fmt.Errorf("--dependency %s: no such variable in the environment or in an --env-file: set it, or write %[1]s=URL", name)
 			}
 		}
