@@ -5,7 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"math"
+	"os"
 	"runtime/debug"
 	"slices"
 	"strings"
@@ -316,7 +316,7 @@ func (f *rootFlags) options(cmd *cobra.Command, run string) ([]fencepost.Option,
 	if err != nil {
 		return nil, err
 	}
-	setMemoryLimit(memory)
+	lowerMemoryLimit(uint64(memory) + uint64(fencepost.MemoryOverhead()))
 	if f.scenario != "" && f.expect.all == "" {
 		s, err := scenario.Read(f.scenario)
 		if err != nil {
@@ -380,11 +380,10 @@ func parseMemory(size string) (int64, error) {
 	return int64(n), nil
 }
 
-// setMemoryLimit sets the memory limit of the Go runtime to what the records and the rest of the
-// process may use. GOMEMLIMIT overrides it.
-func setMemoryLimit(records int64) {
-	if debug.SetMemoryLimit(-1) == math.MaxInt64 {
-		debug.SetMemoryLimit(records + min(fencepost.MemoryOverhead(), math.MaxInt64-records))
+// lowerMemoryLimit lowers the memory limit of the Go runtime. GOMEMLIMIT overrides it.
+func lowerMemoryLimit(limit uint64) {
+	if os.Getenv("GOMEMLIMIT") == "" && limit < uint64(debug.SetMemoryLimit(-1)) {
+		debug.SetMemoryLimit(int64(limit))
 	}
 }
 

@@ -80,7 +80,7 @@ func (s *session) judgeSingle(ctx context.Context, r *recording.Recording, singl
 	if !r.Reached {
 		if len(t.None) > 0 && !hasAmounts {
 			single.Note = fmt.Sprintf("no output names %d of the %s: %s; no fault fired, so the program probably filters them out or rejects them",
-				len(t.None), text.Plural(single.Input, "input record"), phrase.RecordsText(x, &compare.Finding{Records: len(t.None), Subjects: t.None}))
+				len(t.None), text.Plural(single.Input, "input record"), nameRecords(x, t.None))
 		}
 		return nil
 	}
@@ -100,4 +100,14 @@ func (s *session) judgeSingle(ctx context.Context, r *recording.Recording, singl
 		}
 	}
 	return nil
+}
+
+// nameRecords names the first of some input records, and counts the others.
+func nameRecords(x *compare.Index, inputs []int) string {
+	const maxSubjects = 100_000 // a subject takes more memory than a small record
+	f := compare.Finding{Records: len(inputs)}
+	for _, input := range inputs[:min(len(inputs), maxSubjects)] {
+		f.Subjects = append(f.Subjects, compare.Subject{Name: x.Name(input), Input: input})
+	}
+	return phrase.RecordsText(x, &f)
 }

@@ -108,8 +108,8 @@ func (b *Baseline) replacedSinks() (sinks []string) {
 // unnamedIn returns the input records that no output names.
 func unnamedIn(s recording.Progress, x *compare.Index) map[int]bool {
 	none := make(map[int]bool)
-	for _, subject := range x.Trace(s.Outputs).None {
-		none[subject.Input] = true
+	for _, input := range x.Trace(s.Outputs).None {
+		none[input] = true
 	}
 	return none
 }

@@ -276,7 +276,7 @@ func TestAborted(t *testing.T) {
 
 func TestTrace(t *testing.T) {
 	got := index("o-1", "o-2", "o-3", "o-4").Trace(Run{"a": records("o-1", "o-1", "o-2", "o-3"), "b": records("o-1", "o-2"), "empty": nil})
-	if want := (Traces{None: []Subject{{Name: "o-4", Input: 3}}, One: 1}); got.One != want.One || !slices.Equal(got.None, want.None) {
+	if want := (Traces{None: []int{3}, One: 1}); got.One != want.One || !slices.Equal(got.None, want.None) {
 		t.Errorf("got %+v, want %+v", got, want)
 	}
 }

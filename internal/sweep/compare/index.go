@@ -163,8 +163,8 @@ func (x *Index) Find(id string) int {
 
 // Traces sorts the input records by their outputs.
 type Traces struct {
-	None []Subject // in no sink
-	One  int       // how many are once in each sink that has outputs
+	None []int // the indexes of those in no sink
+	One  int   // how many are once in each sink that has outputs
 }
 
 // Trace follows each input record into the outputs of a run, without a reference.
@@ -190,7 +190,7 @@ func (x *Index) Trace(run Run) (t Traces) {
 			found[i], once[i] = found[x.firstOf[i]], once[x.firstOf[i]]
 		}
 		if !found[i] {
-			t.None = append(t.None, Subject{Name: x.Name(i), Input: i})
+			t.None = append(t.None, i)
 		} else if once[i] == usedSinks {
 			t.One++
 		}

@@ -9,4 +9,4 @@ func MachineMemory() int64 {
 }
 
 // OwnMemory is MachineMemory, or what the limit of this process leaves if that is less.
-func OwnMemory() int64 { return int64(min(uint64(MachineMemory()), addressSpace())) }
+func OwnMemory() int64 { return int64(min(uint64(MachineMemory()), AddressSpace())) }

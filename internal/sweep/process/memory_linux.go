@@ -7,8 +7,8 @@ import (
 	"github.com/prometheus/procfs"
 )
 
-// addressSpace returns what is left of the limit of ulimit -v, in bytes. Go's runtime reserves more than 1 GiB at its start.
-func addressSpace() uint64 {
+// AddressSpace returns what is left of the limit of ulimit -v, in bytes. Go's runtime reserves more than 1 GiB at its start.
+func AddressSpace() uint64 {
 	var limit syscall.Rlimit
 	if syscall.Getrlimit(syscall.RLIMIT_AS, &limit) != nil {
 		return math.MaxUint64

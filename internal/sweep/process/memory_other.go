@@ -4,4 +4,5 @@ package process
 
 import "math"
 
-func addressSpace() uint64 { return math.MaxUint64 }
+// AddressSpace has no limit, because only Linux enforces ulimit -v.
+func AddressSpace() uint64 { return math.MaxUint64 }

@@ -35,10 +35,11 @@ func (in *Input) Len() int { return len(in.Records) }
 // Thirds returns how many records the first n thirds have. The first third is never empty. The lead comes before them.
 func (in *Input) Thirds(n int) int { return min(in.Len(), in.Lead+max(1, (in.Len()-in.Lead)*n/3)) }
 
-// An inputRecord is a record of an input file.
+// An inputRecord points to a record of an input file. Copies of millions of records would need more than recordfile.Memory has reserved.
 type inputRecord struct {
-	plain compare.Input
-	sent  compare.Record
+	topic string
+	file  *recordfile.File
+	index int
 	at    float64 // the share of its topic's records that come before it
 }
 
@@ -66,13 +67,15 @@ func (p *Program) readInput(schemas *schema.Set, notice func(string)) (*Input, e
 }
 
 func (p *Program) newInput(all []inputRecord, lead int) *Input {
-	in := &Input{Topics: p.inputTopics(), Lead: lead}
+	in := &Input{Topics: p.inputTopics(), Lead: lead, Records: make([]compare.Record, len(all))}
 	// The timestamps are the same in every run, so that records are in the same windows.
 	start := time.Now().Truncate(time.Millisecond).Add(-time.Duration(len(all)) * time.Millisecond)
 	plain := make([]compare.Input, len(all))
 	for i, r := range all {
-		r.sent.Timestamp = cmp.Or(r.sent.Timestamp, start.Add(time.Duration(i)*time.Millisecond))
-		plain[i], in.Records = r.plain, append(in.Records, r.sent)
+		sent := r.file.Records[r.index]
+		sent.Timestamp = cmp.Or(sent.Timestamp, start.Add(time.Duration(i)*time.Millisecond))
+		in.Records[i] = sent
+		plain[i] = compare.Input{Topic: r.topic, Record: r.file.Plain[r.index], Line: r.file.Lines[r.index]}
 	}
 	p.setIndex(in, compare.NewIndex(plain))
 	return in
@@ -142,8 +145,8 @@ func (p *Program) readFiles(schemas *schema.Set, notice func(string)) (map[strin
 		if file.Note != "" {
 			notice(file.Note)
 		}
-		for i, r := range file.Records {
-			byTopic[topic] = append(byTopic[topic], inputRecord{plain: compare.Input{Topic: topic, Record: file.Plain[i], Line: file.Lines[i]}, sent: r})
+		for i := range file.Records {
+			byTopic[topic] = append(byTopic[topic], inputRecord{topic: topic, file: file, index: i})
 		}
 	}
 	return byTopic, nil

@@ -75,6 +75,7 @@ func (f *Feeder) createTopics() {
 	if f.status.Err() != nil {
 		return
 	}
+	f.locations = slices.Grow(f.locations, in.Len())
 	earlier := make(map[string]int32) // records, by topic
 	for i, r := range in.Records {
 		p := trace.Partition{Topic: naming.InRun(in.Index.Input(i).Topic, f.config.Name), Partition: r.Partition}
@@ -143,6 +144,7 @@ func (f *Feeder) take(n int, r remark) (all []outgoing) {
 	f.times = append(f.times, slices.Repeat([]float64{f.kafka.Trace.Seconds(time.Now())}, n-f.fed)...)
 	e := trace.Event{Kind: trace.Fed, Fault: r.fault, Text: "input: " + f.config.Input.Describe(f.fed, n) + r.suffix}
 	f.kafka.Trace.NoteAct(time.Now(), trace.Act{Event: e, Brief: r.brief})
+	all = make([]outgoing, 0, n-f.fed)
 	for ; f.fed < n; f.fed++ {
 		p, at := outgoing{Record: f.config.Input.Records[f.fed], input: f.fed}, f.locations[f.fed].Partition
 		p.topic, p.Partition, p.Headers = at.Topic, at.Partition, slices.Clone(p.Headers)
