@@ -35,7 +35,7 @@ func transfer() {
 const transferID = "transfers"
 
 func beginTransfer() *kgo.Client {
-	client := newClient(producerOptions(), kgo.TransactionalID(name(transferID)))
+	client := newClient(producerOptions(), kgo.TransactionalID(name(transferID)), kgo.AlwaysRetryEOF())
 	check(client.BeginTransaction())
 	check(client.ProduceSync(ctx, kgo.KeyStringRecord("t-1", "137")).FirstErr())
 	return client

@@ -118,7 +118,7 @@ func TestWrongAndRightService(t *testing.T) {
 	})
 }
 
-// TestServiceBugs runs each bug in the cell that is there to find it. TestRightServices has the corrected programs.
+// TestServiceBugs runs each bug in the cell that is there to find it. TestRightServices and correctPrograms have the corrected programs.
 func TestServiceBugs(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
@@ -188,6 +188,23 @@ func TestServiceBugs(t *testing.T) {
 	}
 }
 
+var blockedAtBadRecords = map[string]cell.Outcome{"input/before/tombstone/first": cell.Blocked, "input/before/garbage/first": cell.Blocked}
+
+const resentCell = "input/after/resent/first" // neither a transaction nor a sum recognizes a copy at a new offset
+
+// wantServiceOutcomes fails unless no cell breaks, and each is exactly once or has the outcome that others lists for it.
+func wantServiceOutcomes(t *testing.T, r result.Result, cells int, others map[string]cell.Outcome) {
+	t.Helper()
+	if r.Broken > 0 || len(r.Cells) != cells || !r.Service {
+		t.Errorf("%d of %d cells break, want 0 of %d of a service", r.Broken, len(r.Cells), cells)
+	}
+	for _, got := range r.Cells {
+		if want, ok := others[got.Name()]; ok && got.Outcome != want || !ok && got.Outcome != cell.ExactlyOnce {
+			t.Errorf("%s: %s\n%s", got.Name(), got.Outcome, got.Report)
+		}
+	}
+}
+
 // TestRightServices has every cell reached, and none broken.
 func TestRightServices(t *testing.T) {
 	t.Parallel()
@@ -197,22 +214,17 @@ func TestRightServices(t *testing.T) {
 		}
 		return flags
 	}
-	blocked := map[string]cell.Outcome{"input/before/tombstone/first": cell.Blocked, "input/before/garbage/first": cell.Blocked}
-	const resent = "input/after/resent/first" // neither a transaction nor a sum recognizes a copy at a new offset
-	blockedAndResent := map[string]cell.Outcome{resent: cell.Duplicated}
-	maps.Copy(blockedAndResent, blocked)
+	blockedAndResent := map[string]cell.Outcome{resentCell: cell.Duplicated}
+	maps.Copy(blockedAndResent, blockedAtBadRecords)
 	for _, c := range []struct {
 		name, design string
 		flags        []string
 		cells        int
 		others       map[string]cell.Outcome // than exactly once
 	}{
-		{"an idempotent effect", "ledger", append(only("*", "aborted"), disturb...), 17, blocked},
-		{"a position in a file", "position", nil, 7, blocked},
+		{"an idempotent effect", "ledger", append(only("*", "aborted"), disturb...), 17, blockedAtBadRecords},
 		{"a buffer", "buffer", only("rebalance", "sigterm"), 2, nil},
 		{"transactions", "txn", []string{"--topic", "orders:3"}, 28, blockedAndResent},
-		{"a share group", "queue", nil, 11, blocked},
-		{"an aggregate", "totals", nil, 10, map[string]cell.Outcome{resent: cell.Duplicated}},
 		{"idempotence and a dead letter topic", "guarded", append(only("fatal", "outage", "disconnect", "crash", "move"), threeBrokers...), 8,
 			map[string]cell.Outcome{"produce/before/fatal/first": cell.Moved}},
 		{"at least once", "relay", append(only("produce/*/kill/first", "produce/after/kill/last"), "--expect", "at-least-once"), 3,
@@ -229,15 +241,7 @@ func TestRightServices(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
-			r := sweepService(t, nil, c.design, "", c.flags...)
-			if r.Broken > 0 || len(r.Cells) != c.cells || !r.Service {
-				t.Errorf("%d of %d cells break, want 0 of %d of a service", r.Broken, len(r.Cells), c.cells)
-			}
-			for _, got := range r.Cells {
-				if want, ok := c.others[got.Name()]; ok && got.Outcome != want || !ok && got.Outcome != cell.ExactlyOnce {
-					t.Errorf("%s: %s\n%s", got.Name(), got.Outcome, got.Report)
-				}
-			}
+			wantServiceOutcomes(t, sweepService(t, nil, c.design, "", c.flags...), c.cells, c.others)
 		})
 	}
 }

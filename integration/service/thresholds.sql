@@ -1,0 +1,7 @@
+-- The tables of the designs in thresholds.go. The type numeric takes a number of any size.
+CREATE TABLE stock (item text PRIMARY KEY, remaining numeric);
+CREATE TABLE reservations (order_id text PRIMARY KEY, item text);
+CREATE TABLE meters (meter text PRIMARY KEY, seq numeric);
+CREATE TABLE readings (meter text, seq numeric, watts numeric);
+INSERT INTO stock VALUES ('lamp', 12);
+INSERT INTO meters VALUES ('hall', 0);

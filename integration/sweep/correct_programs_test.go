@@ -1,0 +1,117 @@
+//go:build unix
+
+package sweep_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
+	"github.com/fencepostmq/fencepost/internal/testkit/tier"
+)
+
+// correctPrograms are correct but unusual. Each must pass a whole sweep, so that every new cell meets it.
+//
+// A program never leaves this list, and never gets a new flag or option: it stands for users whose sweep passes today.
+var correctPrograms = []struct {
+	name    string
+	tier    tier.Tier
+	unusual string
+	sweep   func(t *testing.T)
+}{
+	{"begins-again", tier.Default, "after an error it sends all records again, also the acknowledged ones", func(t *testing.T) {
+		sweepProducer(t, exportFromStart, "at-least-once", deliveryLimit)
+	}},
+	{"another-header", tier.Default, "a header counts the attempts, so a retry differs from the record that has failed", func(t *testing.T) {
+		sweepProducer(t, exportWithAttemptHeader, "at-least-once", deliveryLimit)
+	}},
+	{"dead-letter", tier.Default, "it writes a record that has timed out to another topic, and returns no error", func(t *testing.T) {
+		sweepProducer(t, exportWithDeadLetters, "exactly-once", deliveryLimit)
+	}},
+	{"heartbeats", tier.Default, "all its records are equal, so the next one looks like a retry", func(t *testing.T) {
+		sweepProducer(t, sendHeartbeats, "exactly-once", deliveryLimit)
+	}},
+	// A run computes for seconds, so it could exceed its limit of real time beside other tests.
+	{"large-record", tier.Full, "it compresses 800 KB for each retry, with a backoff of 10 ms and no limit", sweepLargeRecord},
+	{"only-consumes", tier.Default, "it produces nothing", func(t *testing.T) {
+		fencepost.Sweep(t, consumeOneOrder, fencepost.SweepBroker(fencepost.Topic("orders", 1)))
+	}},
+
+	{"position", tier.EndToEnd, "it has no group, and keeps its position in a file", func(t *testing.T) {
+		wantServiceOutcomes(t, sweepService(t, nil, "position", ""), 7, blockedAtBadRecords)
+	}},
+	{"queue", tier.EndToEnd, "it is in a share group, and its next poll acknowledges its records", func(t *testing.T) {
+		wantServiceOutcomes(t, sweepService(t, nil, "queue", ""), 11, blockedAtBadRecords)
+	}},
+	{"totals", tier.EndToEnd, "it never commits, and sums all its input again after each start", func(t *testing.T) {
+		wantServiceOutcomes(t, sweepService(t, nil, "totals", ""), 10, map[string]cell.Outcome{resentCell: cell.Duplicated})
+	}},
+	{"stock", tier.EndToEnd, "the last order takes the last item, so one more order leaves none for it", func(t *testing.T) {
+		// Only a UUID varies, so a copy of a record with a new id is a valid order.
+		input := twelveRecords(t, `{"id": "5d1c70%02[1]d-8a3e-4b6f-9c27-41e0b7d3a9%02[1]d", "item": "lamp"}`)
+		sweepWhole(t, "stock", input, withTables(t, "thresholds.sql"), "--forbid=blocked")
+	}},
+	{"meter", tier.Full, "it ignores old sequence numbers, so one record with a huge number hides all later ones", func(t *testing.T) {
+		// Only numbers vary, so a copy of a record with other numbers is a valid reading of the same meter.
+		input := twelveRecords(t, `{"meter": "hall", "seq": 10%02[1]d, "watts": 7%02[1]d5}`)
+		sweepWhole(t, "meter", input, withTables(t, "thresholds.sql"), "--forbid=blocked")
+	}},
+	{"loader", tier.Full, "it commits before its work, but starts from a position that it stores with its rows", func(t *testing.T) {
+		sweepWhole(t, "loader", "--input=orders="+ordersFile(t), withTables(t, "schema.sql", "loader.sql"), "--ignore=progress")
+	}},
+	{"sql-defers", tier.Full, "some orders pass through its retry topic even without a fault", func(t *testing.T) {
+		sweepWhole(t, "sql-defers", "--input=orders="+ordersFile(t), withTables(t, "schema.sql"), "--topic=later", "--expect=later=at-least-once")
+	}},
+	{"api-publications", tier.Full, "it never polls its outbox, and sends it only after a commit and at its start", func(t *testing.T) {
+		sweepWhole(t, "api-publications", "--requests=../testdata/orders.http", "--env=PORT={port:web}", withTables(t, "api.sql"))
+	}},
+	{"transfer", tier.Full, "it ends by itself, and retries the commit of its transaction without its client's help", func(t *testing.T) {
+		sweepWhole(t, "transfer")
+	}},
+}
+
+func TestCorrectPrograms(t *testing.T) {
+	t.Parallel()
+	for _, program := range correctPrograms {
+		t.Run(program.name, func(t *testing.T) {
+			tier.Need(t, program.tier)
+			t.Parallel()
+			t.Log("this program is correct, although", program.unusual)
+			program.sweep(t)
+		})
+	}
+}
+
+// sweepWhole fails unless a design of ../service passes its sweep.
+func sweepWhole(t *testing.T, design string, flags ...string) {
+	t.Helper()
+	r := sweepCommand(t, nil, flags, service(t, design, ""))
+	outcomes := map[cell.Outcome]int{}
+	for _, c := range r.Cells {
+		outcomes[c.Outcome]++
+		if c.Breaks {
+			t.Errorf("%s: %s\n%s", c.Name(), c.Outcome, c.Report)
+		}
+	}
+	t.Logf("%d cells: %v", len(r.Cells), outcomes)
+	if !r.Passed() || outcomes[cell.ExactlyOnce] == 0 {
+		t.Errorf("want a pass, with cells that are exactly once; the notes are %v", r.Notes)
+	}
+}
+
+// withTables returns the flag for a new database with the tables of some files in ../service.
+func withTables(t *testing.T, files ...string) string {
+	return "--dependency=DATABASE_URL=" + newDatabase(t, postgres.Get(t), files...)
+}
+
+// twelveRecords returns the flag for an input that has a format with the numbers 1 to 12.
+func twelveRecords(t *testing.T, format string) string {
+	var lines strings.Builder
+	for n := 1; n <= 12; n++ {
+		fmt.Fprintf(&lines, format+"\n", n)
+	}
+	return "--input=orders=" + commandtest.WriteFile(t, "orders.jsonl", lines.String())
+}
