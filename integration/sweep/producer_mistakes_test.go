@@ -56,3 +56,12 @@ func TestProducesNothing(t *testing.T) {
 		}
 	}
 }
+
+// Scripts look for a pattern without a cell in either list.
+func TestOnlyWithoutCell(t *testing.T) {
+	t.Parallel()
+	r := sweepCommand(t, nil, []string{"--only", "produce/after/disconnect/first", "--only", "offset_commit"}, service(t, "transfer", ""))
+	if !hasUntried(r.NotTried, "--only offset_commit") || len(r.Untested) != 1 || !strings.HasPrefix(r.Untested[0], "--only offset_commit") {
+		t.Errorf("not tried are %v, and untested %q", r.NotTried, r.Untested)
+	}
+}

@@ -180,7 +180,9 @@ func (o *Options) conclude(r *result.Result, b *baseline.Baseline, chosen []cell
 	}
 	left = append(left, r.SetCoverage(b, plan, topics)...)
 	for _, pattern := range o.unmatched(plan.All) {
-		r.Untested = append(r.Untested, "--only "+text.ShellWord(pattern)+" matches no cell of the program; "+sweepAgain)
+		flag := "--only " + text.ShellWord(pattern)
+		r.Untested = append(r.Untested, flag+" matches no cell of the program; "+sweepAgain)
+		left = append(left, cell.Untried{What: flag, Why: "the program has no such cell", IsUntested: true})
 	}
 	r.Conclude(b, left, o.Forbid)
 }

@@ -51,9 +51,10 @@ type Untried struct {
 	Why  string `json:"why,omitempty"`  // if it does not apply to the program
 	Flag string `json:"flag,omitempty"` // that tries it
 
-	Process   string `json:"-"` // that it is about, if the same may be tried in another
-	LeftOutBy string `json:"-"` // the flags of the user that have deselected it, or ""
-	IsUsual   bool   `json:"-"` // almost every sweep of such a program leaves it out, so a short report only counts it
+	Process    string `json:"-"` // that it is about, if the same may be tried in another
+	LeftOutBy  string `json:"-"` // the flags of the user that have deselected it, or ""
+	IsUsual    bool   `json:"-"` // almost every sweep of such a program leaves it out, so a short report only counts it
+	IsUntested bool   `json:"-"` // Result.Untested has it, too, and the text of a pass says it only there
 }
 
 func NotTried(what, why, flag string) []Untried { return []Untried{{What: what, Why: why, Flag: flag}} }

@@ -67,7 +67,7 @@ func notTried(r *result.Result) (items []string) {
 		all = slices.Concat([]cell.Untried{{What: "kills", Why: "it ends by itself", Flag: "--service"}}, all)
 	}
 	for _, u := range all {
-		if u.LeftOutBy != "" { // the limits have it
+		if u.LeftOutBy != "" || u.IsUntested && passed(r) { // the limits have it
 			continue
 		}
 		item := strings.Join(nonEmpty(after("in ", u.Process), u.What, u.Why), ": ")
