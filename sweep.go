@@ -33,7 +33,7 @@ const DefaultSweepDelay = ended.DefaultDelay
 // Sweep runs a test with every kind of fault. It first runs the test without faults and counts
 // the requests. Then it runs the test once for each cell of SweepCells, one at a time, as a subtest with its own
 // broker. A subtest fails if a record was not written exactly once, or if a topic has a different
-// number of records than without faults. The test fails if the options leave no cell.
+// number of records than without faults. The test fails if SweepOnly or SweepSkip leave no cell.
 //
 // [github.com/fencepostmq/fencepost/virtual.Sweep] is faster and has more cells, also in real time.
 func Sweep[T SweepT[T]](t T, test func(t T, b *Broker), options ...SweepOption) {
@@ -59,8 +59,8 @@ func Sweep[T SweepT[T]](t T, test func(t T, b *Broker), options ...SweepOption) 
 	for _, note := range notes {
 		t.Logf("fencepost: %s", note)
 	}
-	if len(all) == 0 {
-		t.Errorf("fencepost: the test sends no request that a cell could hit; for the commits of a consumer, add SweepAll")
+	if len(all) == 0 && len(c.Only) == 0 {
+		t.Logf("fencepost: the sweep has no cell, because the test sends no request that one could hit; for the commits of a consumer, add SweepAll")
 	} else if len(cells) == 0 {
 		t.Errorf("fencepost: %s", ended.NoCell)
 	}

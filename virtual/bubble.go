@@ -2,7 +2,6 @@ package virtual
 
 import (
 	"fmt"
-	"runtime"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -13,7 +12,6 @@ import (
 // inBubble calls f in virtual time, and returns the goroutines that were left behind. If f takes more real time than limit, it returns an
 // error and abandons f, because nothing outside a bubble can stop it.
 func inBubble(t *testing.T, limit time.Duration, f func()) (left goroutines, err error) {
-	defer emptyPools()
 	bubble, ended := make(chan string, 1), make(chan any, 1)
 	var abandoned atomic.Bool
 	go func() {
@@ -39,11 +37,4 @@ func inBubble(t *testing.T, limit time.Duration, f func()) (left goroutines, err
 		abandoned.Store(true)
 		return nil, fmt.Errorf("the run did not end within %s of real time\n%s", limit, goroutinesOf(<-bubble).whyTimeStops())
 	}
-}
-
-// emptyPools empties each sync.Pool of the process, which takes two collections. sarama keeps channels in one. A channel that leaves
-// its bubble crashes the process, and a channel from outside stops the time.
-func emptyPools() {
-	runtime.GC()
-	runtime.GC()
 }

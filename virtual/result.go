@@ -120,7 +120,7 @@ func (r *result) judge(c ended.Cell, skipped []string) (report string, breaks bo
 	default:
 		lines = append(lines, strings.TrimSpace(verdict.InGo(v, r.api).String()))
 	}
-	if ended.IsCombined(c) && ended.IsLoss(outcome, &v) {
+	if breaks && ended.IsCombined(c) && ended.IsLoss(outcome, &v) {
 		breaks = !slices.ContainsFunc(skipped, func(pattern string) bool { return ended.MatchesFailedSend(c, pattern) })
 		if breaks {
 			lines = append(lines, fmt.Sprintf(adviceOnKeeping, r.api))

@@ -27,6 +27,7 @@ type run struct {
 	grace     time.Duration
 	realTime  bool
 	realLimit time.Duration
+	pools     *pools // nil if they are not emptied
 }
 
 // play makes the run.
@@ -34,6 +35,7 @@ func (r run) play(t *testing.T) (*result, error) {
 	if r.realTime {
 		return r.playInRealTime(t)
 	}
+	defer r.pools.empty()
 	var played *result
 	var brokerErr error
 	left, err := inBubble(t, r.realLimit, func() {
@@ -105,6 +107,7 @@ func (r run) prepare(b *kafkatest.Broker) error {
 		if hasPort || s.Backend.IsReal() {
 			return errors.New("the broker uses the network, which stops virtual time: remove Listen, HTTP, Registry and Upstream, or add the option virtual.RealTime(1)")
 		}
+		s.Faults.MaxOutageBytes.Store(maxOutageBytes)
 		s.Bootstrap = func() []string { return []string{nowhere} }
 	}
 	if r.cell != nil && ended.NeedsSeveralBatches(*r.cell) {

@@ -34,12 +34,13 @@ func Sweep(t *testing.T, produce func(ctx context.Context, b *kafkatest.Broker) 
 	if config.AtOnce < 0 {
 		t.Fatalf("fencepost: invalid RealTime(%d): want the number of cells at a time, or 0 for all", config.AtOnce)
 	}
-	if !config.RealTime {
-		emptyPools() // of what earlier tests have left
-	}
 
 	// This run is no subtest, because a cell that go test -run selects needs it, too.
 	plain := run{produce: produce, options: config.Broker, realTime: config.RealTime, limit: times.baseLimit, grace: times.grace, realLimit: realLimit}
+	if !config.RealTime && !config.NoForcedGC {
+		plain.pools = new(pools)
+		plain.pools.empty() // of what earlier tests have left
+	}
 	base, err := plain.play(t)
 	if err == nil {
 		err = base.checkWithoutFaults()
@@ -72,6 +73,9 @@ func Sweep(t *testing.T, produce func(ctx context.Context, b *kafkatest.Broker) 
 		if !testCell(t, r) {
 			t.Fatalf("fencepost: the sweep has stopped at %s", r.cell.Name())
 		}
+	}
+	if advice := plain.pools.advice(); advice != "" {
+		t.Logf("fencepost: %s", advice)
 	}
 }
 

@@ -121,6 +121,12 @@ var sweeps = map[string]struct {
 		produce: threeOrders(sendOnce, kgo.MetadataMinAge(10*time.Millisecond), kgo.RetryBackoffFn(func(int) time.Duration { return time.Millisecond })),
 		only:    []string{"produce/after/long-outage"}, passes: true, want: []string{"not tried: a send that the client gives up", "raise its backoff"},
 	},
+	"a large record": { // the client would give up after 600 retries
+		produce: threeOrders(func(ctx context.Context, client *kgo.Client, order string) error {
+			return sendOnce(ctx, client, strings.Repeat(order, 100_000))
+		}, givesUp, kgo.MetadataMinAge(10*time.Millisecond), kgo.RetryBackoffFn(func(int) time.Duration { return 200 * time.Millisecond })),
+		only: []string{"produce/after/long-outage"}, passes: true, want: []string{"not tried: a send that the client gives up", "smaller records"},
+	},
 
 	"reports each record": {
 		produce: reportsAll(func(own, _ error) bool { return own == nil }), broker: wide, passes: true,

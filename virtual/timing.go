@@ -36,3 +36,6 @@ func limitOf(c ended.Cell, s *settings, base *result) time.Duration {
 
 // realLimit is the real time after which a run in virtual time is abandoned. A usual run takes milliseconds.
 const realLimit = 20 * time.Second
+
+// maxOutageBytes keeps a long outage within realLimit. For example, a client with a backoff of 10 ms compresses a record of 800 KB for each retry.
+const maxOutageBytes = 128 << 20

@@ -33,7 +33,7 @@ func NotGivenUp(r *fault.Retrying) (what, why string) {
 		remedy = "give it a delivery limit, such as " + setting
 	}
 	if r.HitLimit {
-		remedy += "; so many retries have ended the outage early, so also raise its backoff or send fewer records"
+		remedy += "; so many retries have ended the outage early, so also raise its backoff or send fewer or smaller records"
 	}
 	return "a send that the client gives up", "it was still retrying when the outage ended; " + remedy
 }

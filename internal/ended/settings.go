@@ -16,8 +16,9 @@ type Settings[Option any] struct {
 	Delay      time.Duration
 	Broker     []Option
 
-	RealTime bool
-	AtOnce   int // runs in real time; 0 for all
+	RealTime   bool
+	AtOnce     int // runs in real time; 0 for all
+	NoForcedGC bool
 }
 
 // NoCell is the error of a sweep in which Select returns no cell.

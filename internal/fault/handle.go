@@ -59,7 +59,7 @@ func (in *Injector) injectBefore(ctx context.Context, req *wire.Request) wire.Re
 	case Disconnect:
 		reply.Action, reply.Reason = wire.Disconnect, wire.ReasonFault
 	case Outage:
-		f.beginOutage(req)
+		in.beginOutage(req, f)
 		fallthrough
 	case Error:
 		reply = in.reject(ctx, req, f)
@@ -98,7 +98,7 @@ func (in *Injector) injectAfter(ctx context.Context, req *wire.Request) wire.Rep
 	case Disconnect:
 		reply.Response, reply.Action, reply.Reason = nil, wire.Disconnect, wire.ReasonFault
 	case Outage:
-		f.beginOutage(req)
+		in.beginOutage(req, f)
 		reply.Response, reply.Action, reply.Reason = nil, wire.Disconnect, wire.ReasonFault
 	case Error:
 		reply.Response = f.falseErrors(req, reply.Response)

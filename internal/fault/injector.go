@@ -47,6 +47,8 @@ type Injector struct {
 	Pause func(time.Duration)
 	// FollowsRetries lets a Reaction also know a retry that has new timestamps, as those of kafka-go have.
 	FollowsRetries atomic.Bool
+	// MaxOutageBytes ends an outage that has rejected so many bytes of records. 0 is no limit.
+	MaxOutageBytes atomic.Int64
 
 	seed uint64
 	next wire.Handler

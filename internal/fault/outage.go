@@ -1,6 +1,8 @@
 package fault
 
 import (
+	"cmp"
+	"math"
 	"slices"
 	"sync"
 	"time"
@@ -24,11 +26,13 @@ const maxBehind = 1000
 
 // An outage begins with one request, and applies to the partitions of that request.
 type outage struct {
-	ends time.Time
+	ends     time.Time
+	maxBytes int64 // see Injector.MaxOutageBytes
 
 	mu         sync.Mutex
 	partitions map[wire.TopicPartition]*leaderless
 	records    int       // in the batches that it has rejected
+	bytes      int64     // of those records
 	outlasted  *Retrying // nil unless a client has retried its batch after the outage
 }
 
@@ -47,6 +51,7 @@ type sentBatch struct {
 	producer int64 // -1 for none
 	epoch    int16
 	records  []uint64 // hashes
+	bytes    int64
 }
 
 // A batchID is the same in each retry of a batch. The sequence alone is not enough: kafkajs gives that of a failed batch to its next one.
@@ -56,7 +61,8 @@ type batchID struct {
 }
 
 func sentBatchOf(b *wire.Batch) sentBatch {
-	sent := sentBatch{producer: -1, records: hashRecords(b)}
+	sent := sentBatch{producer: -1}
+	sent.records, sent.bytes = hashRecords(b)
 	if b.Err == nil && b.Header.ProducerID >= 0 {
 		sent.producer, sent.epoch, sent.sequence = b.Header.ProducerID, b.Header.ProducerEpoch, b.Header.FirstSequence
 	}
@@ -71,8 +77,8 @@ func (b *sentBatch) hasProducerOf(other *sentBatch) bool {
 }
 
 // beginOutage begins the outage of a rule that has fired on a request.
-func (f *firedRule) beginOutage(req *wire.Request) {
-	o := &outage{ends: time.Now().Add(f.rule.Outage), partitions: map[wire.TopicPartition]*leaderless{}}
+func (in *Injector) beginOutage(req *wire.Request, f *firedRule) {
+	o := &outage{ends: time.Now().Add(f.rule.Outage), maxBytes: cmp.Or(in.MaxOutageBytes.Load(), math.MaxInt64), partitions: map[wire.TopicPartition]*leaderless{}}
 	appliesTo := f.appliesTo()
 	for i := range req.Batches {
 		b := &req.Batches[i]
@@ -127,7 +133,7 @@ func (o *outage) rejected(req *wire.Request) (all []wire.TopicPartition) {
 func (o *outage) rejects(p *leaderless, b sentBatch, req *wire.Request) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	isAtLimit := p.retries >= maxOutageRetries || o.records >= maxOutageRecords
+	isAtLimit := p.retries >= maxOutageRetries || o.records >= maxOutageRecords || o.bytes >= o.maxBytes
 	if isAtLimit || !time.Now().Before(o.ends) {
 		p.isOver = true
 	}
@@ -148,6 +154,7 @@ func (o *outage) rejects(p *leaderless, b sentBatch, req *wire.Request) bool {
 	}
 	if !p.isOver {
 		o.records += len(b.records)
+		o.bytes += b.bytes
 	}
 	return !p.isOver
 }

@@ -29,19 +29,20 @@ type unacknowledged struct {
 
 var recordSeed = maphash.MakeSeed()
 
-// hashRecords hashes the topic, key and value of each record.
-func hashRecords(b *wire.Batch) (hashes []uint64) {
+// hashRecords hashes the topic, key and value of each record. size is that of the keys and values without compression.
+func hashRecords(b *wire.Batch) (hashes []uint64, size int64) {
 	if b.Err != nil {
-		return nil
+		return nil, 0
 	}
 	topic := maphash.String(recordSeed, b.Topic)
 	recordbatch.Scan(b.Raw, recordbatch.MaxDecompressed, func(r recordbatch.Record) error { //nolint:errcheck // the broker rejects such a batch
+		size += int64(len(r.Key) + len(r.Value))
 		if len(hashes) < maxUnacknowledged {
 			hashes = append(hashes, maphash.Comparable(recordSeed, [3]uint64{topic, maphash.Bytes(recordSeed, r.Key), maphash.Bytes(recordSeed, r.Value)}))
 		}
 		return nil
 	})
-	return hashes
+	return hashes, size
 }
 
 // add remembers the records of a batch, and reports whether it has known any of them.
@@ -95,7 +96,7 @@ func (in *Injector) injectKnowingRetries(ctx context.Context, req *wire.Request)
 		if b.Header.ProducerID >= 0 {
 			continue // its sequence numbers identify it
 		}
-		hashes := hashRecords(b)
+		hashes, _ := hashRecords(b)
 		b.RepeatsRecords = in.unacknowledged.add(hashes)
 		sent[partitionOf(b)] = hashes
 	}
