@@ -41,7 +41,7 @@ func (h httpService) Start(started server.Broker) (stop func(context.Context), e
 	schemas, _ := s.Schemas.(*schema.Registry)
 	tests := &testSeries{server: s}
 	api := web.New(web.Options{
-		Journal: s.Journal, Faults: s.Faults, Seed: b.Seed(), Version: Version(), KafkaAddrs: b.Addrs(), Log: s.Config.Log,
+		Journal: s.Journal, Faults: s.Faults, Seed: b.Seed(), Version: Version(), KafkaAddrs: s.Host.Addrs(), Log: s.Config.Log,
 		OnReset: b.Reset, OnScenario: tests.startScenario, Cluster: b, Finish: b.Finish, Connections: b.Connections, Rebalance: b.Rebalance,
 		HasPassword: passwordCheck(s.Config), SetUser: b.SetUser, RemoveUser: b.RemoveUser,
 		Advertise: b.Advertise, Producers: s.Backend.Producers, Groups: b.Groups, Clients: b, Logs: b, Write: s.Write,

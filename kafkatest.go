@@ -180,6 +180,9 @@ func Strict() Option { return kafkatest.Strict() }
 // SweepAll is [kafkatest.SweepAll].
 func SweepAll() SweepOption { return kafkatest.SweepAll() }
 
+// SweepAllow is [kafkatest.SweepAllow].
+func SweepAllow(entries ...string) SweepOption { return kafkatest.SweepAllow(entries...) }
+
 // SweepBroker is [kafkatest.SweepBroker].
 func SweepBroker(options ...Option) SweepOption {
 	return kafkatest.SweepBroker(inThisPackage(options)...)
@@ -190,6 +193,9 @@ func SweepDelay(d time.Duration) SweepOption { return kafkatest.SweepDelay(d) }
 
 // SweepOnly is [kafkatest.SweepOnly].
 func SweepOnly(patterns ...string) SweepOption { return kafkatest.SweepOnly(patterns...) }
+
+// SweepOutage is [kafkatest.SweepOutage].
+func SweepOutage(d time.Duration) SweepOption { return kafkatest.SweepOutage(d) }
 
 // SweepSkip is [kafkatest.SweepSkip].
 func SweepSkip(patterns ...string) SweepOption { return kafkatest.SweepSkip(patterns...) }

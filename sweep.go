@@ -2,7 +2,6 @@ package fencepost
 
 import (
 	"context"
-	"slices"
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/ended"
@@ -17,7 +16,9 @@ type Cell = ended.Cell
 // SweepCells returns the cells for a workload. Each fault fires before or after the broker handles the first, the
 // middle or the last Produce or InitProducerId request, or the first attempt of every batch. With several brokers, the
 // faults crash and move are added. They also fire on OffsetCommit and EndTxn.
-func SweepCells(w Workload, delay time.Duration) []Cell { return ended.StrictCells(w, delay) }
+func SweepCells(w Workload, delay time.Duration) []Cell {
+	return ended.StrictCells(w, ended.Lengths{Delay: delay})
+}
 
 // SweepT is the part of *testing.T that Sweep uses.
 type SweepT[T any] interface {
@@ -26,6 +27,14 @@ type SweepT[T any] interface {
 }
 
 type sweepConfig = ended.Settings[Option]
+
+func newSweepConfig(options []SweepOption) (c sweepConfig) {
+	c.Delay = DefaultSweepDelay
+	for _, o := range options {
+		o(&c)
+	}
+	return c
+}
 
 // DefaultSweepDelay is the default of SweepDelay.
 const DefaultSweepDelay = ended.DefaultDelay
@@ -38,9 +47,10 @@ const DefaultSweepDelay = ended.DefaultDelay
 // [github.com/fencepostmq/fencepost/virtual.Sweep] is faster and has more cells, also in real time.
 func Sweep[T SweepT[T]](t T, test func(t T, b *Broker), options ...SweepOption) {
 	t.Helper()
-	c := sweepConfig{Delay: DefaultSweepDelay}
-	for _, o := range options {
-		o(&c)
+	c := newSweepConfig(options)
+	if err := c.Check(); err != nil {
+		t.Errorf("fencepost: %v", err)
+		return
 	}
 	w, ok := learnWorkload(t, &c, test)
 	if !ok {
@@ -51,9 +61,9 @@ func Sweep[T SweepT[T]](t T, test func(t T, b *Broker), options ...SweepOption) 
 		t.Logf("fencepost: the test was skipped, so Sweep did not try any fault")
 		return
 	}
-	all := SweepCells(*w, c.Delay)
+	all := ended.StrictCells(*w, c.Lengths)
 	if c.All {
-		all = append(all, ended.LenientCells(*w)...)
+		all = append(all, ended.LenientCells(*w, c.Lengths)...)
 	}
 	cells, notes := c.Select(all)
 	for _, note := range notes {
@@ -126,9 +136,10 @@ func runCell[T SweepT[T]](t T, c *sweepConfig, w Workload, at Cell, test func(t 
 	})
 	test(t, b)
 	b.ExpectWorkload(w)
-	if slices.Contains(ended.LenientCells(w), at) {
+	if ended.IsLenient(at) || len(c.Allow) > 0 {
 		v, _ := b.Verdict(context.Background(), Query{Wait: server.Of(b).Config.VerdictWait, Final: true})
-		if _, breaks := ended.Judge(at, ended.End{Reached: true}, &v, server.Of(b).Journal.Criteria().Expect); !breaks {
+		outcome, breaks := ended.Judge(at, ended.End{Reached: true}, &v, server.Of(b).Journal.Criteria().Expect)
+		if !breaks || c.Allows(at, outcome, &v) {
 			return
 		}
 	}

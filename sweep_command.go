@@ -27,6 +27,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/result"
 	"github.com/fencepostmq/fencepost/internal/sweep/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
+	"github.com/fencepostmq/fencepost/internal/text"
 )
 
 // A Program is what SweepCommand runs. Its fields are the flags of the command fencepost sweep, see docs/program.md.
@@ -111,10 +112,7 @@ type Program struct {
 // logs the report. A service is fed its input, killed and started again.
 func SweepCommand(t TB, p Program, options ...SweepOption) {
 	t.Helper()
-	c := sweepConfig{Delay: DefaultSweepDelay}
-	for _, o := range options {
-		o(&c)
-	}
+	c := newSweepConfig(options)
 	ctx, stop := sweepContext(t)
 	defer stop()
 	swept, err := p.sweep(ctx, t, &c)
@@ -124,6 +122,9 @@ func SweepCommand(t TB, p Program, options ...SweepOption) {
 	}
 	for i := range swept.Findings {
 		swept.Findings[i].Repeat = repeatInGo(swept.RepeatOf(&swept.Findings[i]))
+	}
+	if only, outage := swept.LongerOutage(); only != nil {
+		swept.TestWith = fmt.Sprintf("%s, fencepost.SweepOutage(%s)", repeatInGo(result.Repeat{Only: only}), text.GoDuration(outage))
 	}
 	if p.Report != "" {
 		if err := report.WriteFile(p.Report, swept); err != nil {
@@ -218,9 +219,9 @@ func (p *Program) values(c *sweepConfig) *flagtable.Values {
 		}
 	}
 	selection := sweep.Selection{Only: c.Only, Skip: c.Skip, Quick: p.Quick}
-	return &flagtable.Values{Allowed: p.Allow, Options: sweep.Options{
+	return &flagtable.Values{Allowed: slices.Concat(p.Allow, c.Allow), Options: sweep.Options{
 		Program: program, Selection: selection, Forbid: p.Forbid, FailFast: p.FailFast,
-		Earlier: p.Baseline, Repeat: p.Repeat, List: p.List, Delay: c.Delay, Timeout: p.Timeout, Parallel: p.Parallel,
+		Earlier: p.Baseline, Repeat: p.Repeat, List: p.List, Delay: c.Delay, Outage: c.Outage, Timeout: p.Timeout, Parallel: p.Parallel,
 		PlainStarts: p.PlainStarts, Verbose: p.Verbose,
 	}}
 }

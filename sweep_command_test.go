@@ -18,7 +18,7 @@ func TestProgramHasEachFlag(t *testing.T) {
 	for _, field := range reflect.ValueOf(&p).Elem().Fields() {
 		fill(field)
 	}
-	for _, flag := range p.values(new(sweepConfig)).Flags() {
+	for _, flag := range p.values(new(newSweepConfig([]SweepOption{SweepOutage(1)}))).Flags() {
 		if reflect.ValueOf(flag.Field).Elem().IsZero() && !slices.Contains(elsewhere, flag.Name) {
 			t.Errorf("no field of Program sets --%s", flag.Name)
 		}

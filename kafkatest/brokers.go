@@ -36,8 +36,13 @@ func (b *Broker) Addr() string { return b.server.Bootstrap()[0] }
 func (b *Broker) Bootstrap() string { return strings.Join(b.server.Bootstrap(), ",") }
 
 // Addrs returns the addresses of all Kafka listeners, in the order of the Listen options. With several brokers,
-// each option has an address for each broker.
-func (b *Broker) Addrs() []string { return b.server.Host.Addrs() }
+// each option has an address for each broker. Without a listener, as with InMemory, they are the addresses for Dial.
+func (b *Broker) Addrs() []string {
+	if all := b.server.Host.Addrs(); len(all) > 0 {
+		return all
+	}
+	return b.server.Bootstrap()
+}
 
 // HTTPAddr returns the address of the page and the HTTP API, or "" without the option fencepost.HTTP.
 func (b *Broker) HTTPAddr() string { return b.server.HTTPAddr }

@@ -22,6 +22,18 @@ func SweepSkip(patterns ...string) SweepOption {
 	return func(c *sweepConfig) { c.Skip = append(c.Skip, patterns...) }
 }
 
+// SweepAllow lets cells pass that would fail, as the flag --allow does. An entry is PATTERN or PATTERN=OUTCOME.
+// For example, "*=program failed" accepts a returned error after any fault, but no duplicate and no silent loss.
+func SweepAllow(entries ...string) SweepOption {
+	return func(c *sweepConfig) { c.Allow = append(c.Allow, entries...) }
+}
+
+// SweepOutage sets how long the fault long-outage lasts at most, and how long a broker stays down in the cells that crash it once.
+// It must be longer than the time after which the producer gives a record up. The limit is a day.
+func SweepOutage(d time.Duration) SweepOption {
+	return func(c *sweepConfig) { c.Outage = d }
+}
+
 // SweepDelay sets how long the delay cells delay a request or a response. It must be longer than
 // the request timeout of the producer.
 func SweepDelay(d time.Duration) SweepOption {

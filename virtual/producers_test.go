@@ -18,7 +18,7 @@ type (
 )
 
 func newClient(b *kafkatest.Broker, options ...kgo.Opt) (*kgo.Client, error) {
-	return kgo.NewClient(append([]kgo.Opt{kgo.SeedBrokers(b.Addr()), kgo.DefaultProduceTopic("orders")}, options...)...)
+	return kgo.NewClient(append([]kgo.Opt{kgo.SeedBrokers(b.Addrs()...), kgo.DefaultProduceTopic("orders")}, options...)...)
 }
 
 // threeOrders returns a producer whose client is set up correctly.
@@ -234,4 +234,27 @@ func heartbeats(ctx context.Context, b *kafkatest.Broker) error {
 		return err
 	}
 	return errors.Join(results...)
+}
+
+// withAudit writes three orders correctly, and then one record to another topic.
+func withAudit(send sender) producer {
+	return func(ctx context.Context, b *kafkatest.Broker) error {
+		if err := threeOrders(sendOnce, givesUp)(ctx, b); err != nil {
+			return err
+		}
+		client, err := newClient(b, kgo.Dialer(b.Dial), givesUp, kgo.DefaultProduceTopic("wide"), kgo.RecordPartitioner(kgo.ManualPartitioner()))
+		if err != nil {
+			return err
+		}
+		defer client.Close()
+		return send(ctx, client, "3 orders placed")
+	}
+}
+
+func neverFlushes(ctx context.Context, b *kafkatest.Broker) error {
+	return threeOrders(func(ctx context.Context, client *kgo.Client, order string) error {
+		client.Produce(ctx, kgo.StringRecord(order), nil)
+		b.ExpectStored("orders", nil, []byte(order))
+		return nil
+	}, kgo.ManualFlushing())(ctx, b)
 }

@@ -18,7 +18,7 @@ import (
 // The function is called concurrently, for up to atOnce cells at a time. With 0, all cells run at once. Use 1 if the function
 // sets a global or an environment variable, or if the broker has a fixed port. In front of a real cluster it is always 1.
 //
-// A delay lasts 5 seconds by default, and a long outage 25. The sweeps of the package fencepost ignore this option.
+// By default a delay lasts 5 seconds, and a long outage 25. The sweeps of the package fencepost ignore this option.
 func RealTime(atOnce int) kafkatest.SweepOption {
 	return func(s *settings) { s.RealTime, s.AtOnce = true, atOnce }
 }

@@ -22,7 +22,7 @@ type run struct {
 	options   []kafkatest.Option
 	cell      *ended.Cell // nil without faults
 	expected  kafkatest.Workload
-	skipped   []string // the patterns of SweepSkip
+	settings  *settings
 	limit     time.Duration
 	grace     time.Duration
 	realTime  bool

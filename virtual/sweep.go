@@ -23,14 +23,17 @@ import (
 // A cell fails unless every record is written exactly once, or produce returns an error. An error is right after a fatal error, an outage
 // or a fault at a commit. After another fault it is right if the client has sent the request again, if a second has passed, or if no record
 // had been sent; the option [kafkatest.Strict] rejects these three. An error never excuses a duplicate, or the loss of a record that
-// [kafkatest.Broker.ExpectStored] has named. A function that does not return fails every cell.
+// [kafkatest.Broker.ExpectStored] has named. A function that does not return fails its cell. [kafkatest.SweepAllow] accepts further outcomes.
 //
-// The default of [kafkatest.SweepDelay] is a minute.
+// The default of [kafkatest.SweepDelay] is a minute, and a long outage lasts ten without [kafkatest.SweepOutage].
 //
 // With sarama, set metrics.UseNilMetrics, and run no other test with sarama at the same time. [RealTime] needs neither that nor b.Dial.
 func Sweep(t *testing.T, produce func(ctx context.Context, b *kafkatest.Broker) error, options ...kafkatest.SweepOption) {
 	t.Helper()
 	config, times := configure(options)
+	if err := config.Check(); err != nil {
+		t.Fatalf("fencepost: %v", err)
+	}
 	if config.AtOnce < 0 {
 		t.Fatalf("fencepost: invalid RealTime(%d): want the number of cells at a time, or 0 for all", config.AtOnce)
 	}
@@ -49,7 +52,7 @@ func Sweep(t *testing.T, produce func(ctx context.Context, b *kafkatest.Broker) 
 		t.Fatalf("fencepost: even without faults, %v", err)
 	}
 
-	cells, notes := config.Select(ended.AllCells(base.workload, base.shared, config.Delay, times.outage))
+	cells, notes := config.Select(ended.AllCells(base.workload, base.shared, base.topics(), config.Lengths))
 	if base.weakAcks && !ended.CanLose(base.workload) {
 		notes = append(notes, fmt.Sprintf("not tried: a crash of the leader, which loses records because the client lacks acks=all; add %s.Brokers(3)", base.api))
 	}
@@ -62,7 +65,7 @@ func Sweep(t *testing.T, produce func(ctx context.Context, b *kafkatest.Broker) 
 	var runs []run
 	for _, cell := range cells {
 		r := plain
-		r.cell, r.limit, r.expected, r.skipped = &cell, limitOf(cell, config, base), base.workload, config.Skip
+		r.cell, r.limit, r.expected, r.settings = &cell, limitOf(cell, config, base), base.workload, config
 		runs = append(runs, r)
 	}
 	if config.RealTime && !base.workload.Upstream { // the runs would share the topics of a real cluster
@@ -89,7 +92,7 @@ func configure(options []kafkatest.SweepOption) (*settings, timing) {
 	if s.RealTime {
 		times = realTiming
 	}
-	s.Delay = cmp.Or(s.Delay, times.delay)
+	s.Delay, s.DefaultOutage = cmp.Or(s.Delay, times.delay), times.outage
 	return s, times
 }
 
@@ -103,7 +106,7 @@ func testCell(t *testing.T, r run) bool {
 		if played, err = r.play(t); err != nil {
 			t.Fatal(err)
 		}
-		if report, breaks := played.judge(*r.cell, r.skipped); breaks {
+		if report, breaks := played.judge(*r.cell, r.settings); breaks {
 			t.Error(report)
 		} else {
 			t.Log(report)

@@ -65,8 +65,33 @@ var sweeps = map[string]struct {
 	"a deadline, strict": {produce: threeOrders(withDeadline), broker: strict, only: []string{"drop"}, want: []string{"let the client retry for longer"}},
 	"gives up at once": {
 		produce: threeOrders(sendOnce, kgo.RecordRetries(0), kgo.MetadataMinAge(10*time.Millisecond)), only: []string{"produce/before/retriable"},
-		want: []string{"let the client retry for longer"}, not: []string{"passes"},
+		want: []string{"let the client retry for longer", `kafkatest.SweepAllow("*=program failed")`}, not: []string{"passes"},
 	},
+	"may give up": {
+		produce: threeOrders(sendOnce, kgo.RecordRetries(0), kgo.MetadataMinAge(10*time.Millisecond)), only: []string{"produce/before/retriable"},
+		option: kafkatest.SweepAllow("*=program failed"), passes: true, want: []string{"the options of the sweep allow that"},
+	},
+	"may give up, and loses":   {produce: threeOrders(ignoreError), only: []string{"produce/before/fatal"}, option: kafkatest.SweepAllow("*=program failed"), want: []string{"missing: "}},
+	"may keep what has failed": {produce: threeOrders(ignoreTimeout, givesUp), only: longOutage, option: kafkatest.SweepAllow("long-outage=missing"), passes: true},
+	"an unknown outcome":       {produce: threeOrders(sendOnce), option: kafkatest.SweepAllow("*=gone"), want: []string{`SweepAllow "*=gone": unknown outcome`}},
+	"a negative outage":        {produce: threeOrders(sendOnce), option: kafkatest.SweepOutage(-time.Second), want: []string{"invalid SweepOutage -1s"}},
+	"a longer outage": {
+		produce: threeOrders(inLoop(sendOnce), kgo.RecordDeliveryTimeout(90*time.Minute)), only: []string{"produce/after/long-outage"},
+		option: kafkatest.SweepOutage(2 * time.Hour), want: []string{`duplicated: with the fault "outage 2h0m0s after`},
+	},
+	"a short delay": {
+		produce: threeOrders(sendOnce), only: []string{"produce/after/delay"}, option: kafkatest.SweepDelay(time.Second), passes: true,
+		want: []string{"the delay has caused no retry (use kafkatest.SweepDelay(25*time.Second))"},
+	},
+	"the advised delay": {produce: threeOrders(sendOnce), only: []string{"delay"}, option: kafkatest.SweepDelay(25 * time.Second), passes: true, not: []string{"not tried"}},
+
+	"a loop in a second topic": {produce: withAudit(inLoop(sendOnce)), broker: wide, only: longOutage, want: []string{`duplicated: with the fault "outage 10m0s after produce topic=wide`}},
+	"a second topic, allowed": {
+		produce: withAudit(inLoop(sendOnce)), broker: wide, only: longOutage, option: kafkatest.SweepAllow("produce/after/long-outage/second=duplicated"), passes: true,
+	},
+	"a second topic, skipped":   {produce: withAudit(inLoop(sendOnce)), broker: wide, only: longOutage, skip: []string{"produce/after/long-outage/second"}, passes: true},
+	"a hang in a second topic":  {produce: withAudit(hangAfterError), broker: wide, only: longOutage, passes: true, want: []string{"hung: "}},
+	"a record that is buffered": {produce: neverFlushes, want: []string{"before it flushes"}, not: []string{"partition"}},
 
 	"a retry with a new timestamp": {
 		produce: threeOrders(func(ctx context.Context, client *kgo.Client, order string) error {
@@ -100,7 +125,7 @@ var sweeps = map[string]struct {
 		produce: threeOrders(inLoop(sendOnce), givesUp), skip: []string{"outage"}, passes: true, want: []string{"produce/after/drop"}, not: longOutage,
 	},
 	"ignores a timeout": {produce: threeOrders(ignoreTimeout, givesUp), only: longOutage, want: []string{
-		`missing: with the fault "outage 10m0s before`, `kafkatest.SweepSkip("fatal") accepts that`,
+		`missing: with the fault "outage 10m0s before`, `kafkatest.SweepAllow("long-outage=missing") accepts that`,
 	}},
 	"a second attempt that differs": {
 		produce: threeOrders(resendsAs(secondAttempt), givesUp), broker: []kafkatest.Option{kafkatest.Expect("at-least-once")}, only: longOutage, passes: true,

@@ -114,7 +114,7 @@ func (f *sweepFlags) register(cmd *cobra.Command) {
 		}
 	}
 	flags.StringVar(&f.shard, "shard", "", "run only part `I/N` of the cells, such as 2/8")
-	flags.DurationVar(&f.program.Delay, "delay", fencepost.DefaultSweepDelay, "how long a cell with the fault delay holds a request; give the program's client a shorter request timeout")
+	flags.DurationVar(&f.program.Delay, "delay", fencepost.DefaultSweepDelay, "how long a cell with the fault delay holds a request; it causes a retry only if it is longer than the client's request timeout")
 	flags.StringVar(&f.output, "output", outputText, "print `text|json|junit|html`")
 	flags.StringArrayVar(&f.reports, "report", nil, "also write the report to `FILE`: .json, .xml (JUnit), .html or text; repeatable")
 	flags.BoolVar(&f.exitOnEOF, "exit-on-eof", false, "end when standard input ends")
@@ -133,6 +133,9 @@ func (f *sweepFlags) check(changed func(string) bool) error {
 	}
 	if changed("timeout") && f.program.Timeout <= 0 {
 		return errors.New("invalid --timeout: want more than 0")
+	}
+	if changed("outage") && f.program.Outage <= 0 {
+		return errors.New("invalid --outage: want more than 0")
 	}
 	if changed("repeat") && f.program.Repeat < 1 {
 		return fmt.Errorf("invalid --repeat %d: want 1 to %d", f.program.Repeat, sweep.MaxRepeat)
@@ -244,6 +247,9 @@ func (f *sweepFlags) sweep(cmd *cobra.Command, args []string) error {
 	for i := range result.Findings {
 		words := f.repeatCommand(cmd.Flags(), args, result, &result.Findings[i])
 		result.Findings[i].Repeat = text.ShellLine(result.RedactCommand(words)...)
+	}
+	if only, outage := result.LongerOutage(); only != nil {
+		result.TestWith = text.ShellLine(result.RedactCommand(outageCommand(cmd.Flags(), args, only, outage))...)
 	}
 	return f.conclude(cmd, result, err)
 }

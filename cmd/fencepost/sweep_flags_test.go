@@ -54,7 +54,7 @@ var flagUses = map[string]string{
 	"dependency=API=stub": ">+++++", "calls=POST /charges": "x+++w+", "calls-key=Key": "x+++w+", "effects=echo done": ">+++w+",
 	"copy": "x+++++", "require-copy": "x+++++", "allow-foreign-writes": "w+++++", "confine": "++++xx", "confine-sockets": "++++xx", "may-connect": "++++xx",
 
-	"list": "++++xx", "only=*": "++++xx", "repeat=2": "++++xx", "max-kinds=5": "ww++xx", "disturb=true": "xw+xxx", "response=API=DIR/in.jsonl": "xw++xx", "delay=1s": "++wwxx",
+	"list": "++++xx", "only=*": "++++xx", "repeat=2": "++++xx", "max-kinds=5": "ww++xx", "disturb=true": "xw+xxx", "response=API=DIR/in.jsonl": "xw++xx", "delay=1s": "++wwxx", "outage=1s": "++wwxx",
 
 	"expect=out=at-least-once": "w+++w+", "last=out": ">+++w+", "given-up=FAILED": "w+++xx", "allow=kill": "++++xx", "records=out=COUNT": "++++++",
 	"ignore=other": "++++++", "identity=key": "+++w++", "strict": "+w++++", "ordered": "+w+w++",

@@ -5,9 +5,11 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/result"
+	"github.com/fencepostmq/fencepost/internal/text"
 	"github.com/spf13/pflag"
 )
 
@@ -19,13 +21,9 @@ var notRepeated = []string{"only", "allow", "shard", "output", "report", "progre
 func (f *sweepFlags) repeatCommand(flags *pflag.FlagSet, args []string, r *result.Result, finding *result.Finding) []string {
 	c := r.Cell(finding)
 	isCompared := len(r.Compared) > 0 && (f.program.Managed() || c.Problems[0].Verdict == "")
-	needsSweep := f.program.Requests != "" || len(f.program.Processes) > 0 || f.program.Confine // a single run lacks these flags
+	needsSweep := f.program.Requests != "" || len(f.program.Processes) > 0 || f.program.Confine || f.program.Outage > 0 // a single run lacks these flags
 	if isCompared || needsSweep || f.hasSection || r.Attached {
-		words := slices.Concat([]string{"fencepost", "sweep"}, repeatFlags(r.RepeatOf(finding)), givenFlags(flags, notRepeated...))
-		if len(args) > 0 {
-			words = slices.Concat(words, []string{"--"}, args)
-		}
-		return words
+		return sweepWords(slices.Concat(repeatFlags(r.RepeatOf(finding)), givenFlags(flags, notRepeated...)), args)
 	}
 	words := append([]string{"fencepost", "--seed", fmt.Sprint(r.Seed)}, givenFlags(flags, slices.Concat(notRepeated, []string{"seed", "records", "parallel", "delay", "instances", "repeat", "plain-starts", "max-kinds", "confine", "confine-sockets", "may-connect"})...)...)
 	for _, topic := range slices.Sorted(maps.Keys(r.Workload.Records)) {
@@ -34,6 +32,20 @@ func (f *sweepFlags) repeatCommand(flags *pflag.FlagSet, args []string, r *resul
 		}
 	}
 	return slices.Concat(words, []string{"--fault", c.Rule, "--"}, args)
+}
+
+// outageCommand returns the sweep of some cells with a longer outage. It keeps the flags that say what may break.
+func outageCommand(flags *pflag.FlagSet, args, only []string, outage time.Duration) []string {
+	given := givenFlags(flags, "only", "outage", "shard", "quick", "output", "report", "progress", "exit-on-eof")
+	return sweepWords(slices.Concat(repeatFlags(result.Repeat{Only: only}), []string{"--outage", text.Duration(outage)}, given), args)
+}
+
+func sweepWords(flags, args []string) []string {
+	words := append([]string{"fencepost", "sweep"}, flags...)
+	if len(args) > 0 {
+		words = slices.Concat(words, []string{"--"}, args)
+	}
+	return words
 }
 
 func repeatFlags(repeat result.Repeat) (words []string) {

@@ -64,7 +64,7 @@ func TestScenarioKeys(t *testing.T) {
 		"setup": {"./migrate {dir}"}, "teardown": {"./clean"}, "effects": {"cat {dir}/ledger"}, "disturb": {"./restart"}, "signal": {"./send {signal}"},
 		"dependency": {"DB=postgres://localhost/billing", "PAYMENTS=stub"}, "calls": {"POST /charges", "PUT /*"}, "calls-key": {"X-Request-Id"},
 		"env": {"A=1,2", "B={brokers}"}, "env-file": {"test.env"}, "template": {"a.toml", "b.toml"}, "listen": {"127.0.0.1:9092"}, "instances": {"2"},
-		"timeout": {"5m"}, "wait": {"10s"}, "parallel": {"4"}, "last": {"totals=sum", "counts"}, "given-up": {"FAILED", "orders.parked"},
+		"timeout": {"5m"}, "wait": {"10s"}, "outage": {"6m"}, "parallel": {"4"}, "last": {"totals=sum", "counts"}, "given-up": {"FAILED", "orders.parked"},
 		"expect": {"at-least-once", "ledger=exactly-once"}, "only": {"kill", "pause"}, "allow": {"*/outage", "kill=duplicated"}, "forbid": {"stale", "blocked"},
 		"requests-key": {"params.request_id", "X-Request-Id"}, "requests-env": {"dev"}, "requests-var": {"host=127.0.0.1:{port:web}", "items=1,2"},
 		"confine": {"true"}, "confine-sockets": {"true"}, "may-connect": {"localhost:8081", "[::1]:4317"},

@@ -45,15 +45,32 @@ func TestLongOutage(t *testing.T) {
 	}
 }
 
-// TestLongOutageIsOutlasted has a client with its default limit of five minutes.
+// TestLongOutageIsOutlasted has a loop around a client that gives up only after the outage. The printed command must find its duplicate.
 func TestLongOutageIsOutlasted(t *testing.T) {
+	t.Parallel()
+	program := append([]string{"--"}, commandtest.Writer(t, "confluent-kafka that gives up", "resends")...)
+	r := sweepCommand(t, nil, []string{"--topic", "orders", "--only", "produce/after/long-outage", "--outage", "1ms", "--strict"}, program)
+	wantCells(t, r, 1, cell.ExactlyOnce)
+	if len(r.Untested) != 1 || !hasUntried(r.NotTried, "gives up") || !strings.Contains(r.TestWith, " --outage 6m ") {
+		t.Fatalf("untested are %q, not tried %v, and the command is %q", r.Untested, r.NotTried, r.TestWith)
+	}
+	p := commandtest.Start(t, nil, "", "sh", "-c", `exec "$0"`+strings.TrimPrefix(r.TestWith, "fencepost"), commandtest.Path(t))
+	if code := p.Wait(t); code != 1 || !strings.Contains(p.Stdout.String(), "duplicated") {
+		t.Errorf("the command ends with %d:\n%s", code, p.Stdout.String())
+	}
+}
+
+// TestLongOutageWithinTimeout has a client with its default limit of five minutes.
+func TestLongOutageWithinTimeout(t *testing.T) {
 	tier.Need(t, tier.Full)
 	t.Parallel()
 	program := append([]string{"--"}, commandtest.Writer(t, "confluent-kafka", "3", "each", "enable.idempotence=true")...)
-	r := sweepCommand(t, nil, []string{"--only", "long-outage", "--timeout", "30s"}, program)
-	wantCells(t, r, 2, cell.ExactlyOnce)
-	namesSetting := func(u cell.Untried) bool { return strings.Contains(u.Why, "delivery.timeout.ms") }
-	if !slices.ContainsFunc(r.NotTried, namesSetting) || !strings.HasPrefix(r.Cells[0].Rule, "outage 15s ") {
-		t.Errorf("the rule is %q, and not tried are %v", r.Cells[0].Rule, r.NotTried)
+	for rule, flags := range map[string][]string{"outage 15s ": nil, "outage 35s ": {"--outage", "35s"}} {
+		r := sweepCommand(t, nil, append(flags, "--only", "long-outage", "--timeout", "30s"), program)
+		wantCells(t, r, 2, cell.ExactlyOnce)
+		namesSetting := func(u cell.Untried) bool { return strings.Contains(u.Why, "delivery.timeout.ms") }
+		if !slices.ContainsFunc(r.NotTried, namesSetting) || !strings.HasPrefix(r.Cells[0].Rule, rule) {
+			t.Errorf("the rule is %q, and not tried are %v", r.Cells[0].Rule, r.NotTried)
+		}
 	}
 }

@@ -1,7 +1,6 @@
 package ended
 
 import (
-	"github.com/fencepostmq/fencepost/internal/fault"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 )
 
@@ -26,14 +25,13 @@ func AdviceAfterFailure(c Cell, client verdict.Library) string {
 	return reported + ", but it is temporary: let the client retry for longer, because a loop in your own code can make duplicates"
 }
 
-// NotGivenUp says that a client has outlasted a long outage, and how to let it give up.
-func NotGivenUp(r *fault.Retrying) (what, why string) {
-	remedy := "give it a delivery limit, see fencepost docs clients#delivery-limits"
-	if setting := verdict.LibraryOf(r.Software, r.Client).DeliveryLimit; setting != "" {
-		remedy = "give it a delivery limit, such as " + setting
+// AllowFailure is the allowance for a program that may give up after any fault. It allows no duplicate, and no loss that the program does not report.
+const AllowFailure = "*=" + string(ProgramFailed)
+
+// AllowKeeping returns the allowance for a program that keeps a failed record for its next run, and so has a loss in a combined cell.
+func AllowKeeping(c Cell, loss Outcome) string {
+	if loss == WrongCount {
+		loss = Missing // which covers both phases
 	}
-	if r.HitLimit {
-		remedy += "; so many retries have ended the outage early, so also raise its backoff or send fewer or smaller records"
-	}
-	return "a send that the client gives up", "it was still retrying when the outage ended; " + remedy
+	return c.Fault + "=" + string(loss)
 }

@@ -56,6 +56,8 @@ const (
 	Middle = "middle"
 	Last   = "last"
 	Each   = "each"
+
+	FirstIn = "first-in-" // before the name of a topic
 )
 
 // NewCell returns the cell with the four parts of a name, and a fault rule.

@@ -16,6 +16,14 @@ var (
 	FatalError = FaultKind{Fatal, "error INVALID_RECORD", "error CLUSTER_AUTHORIZATION_FAILED"}
 )
 
+// atEach returns the action for the cell that hits each batch.
+func (f FaultKind) atEach() string {
+	if f.Name == Crash { // after a few long crashes, no broker would be left
+		return CrashAction
+	}
+	return f.Produce
+}
+
 func delayFault(delay time.Duration) FaultKind {
 	action := fmt.Sprintf("delay %s", delay)
 	return FaultKind{Delay, action, action}
@@ -31,18 +39,19 @@ const (
 	OutageLength = " for=3s"
 )
 
-const CrashAction = "crash 500ms"
+const CrashAction = "crash " + shortCrash
 
 // LoseAction loses a batch that was acknowledged with acks=1.
-const LoseAction = "crash lose 500ms"
+const LoseAction = "crash lose " + shortCrash
 
 // CanLose reports whether LoseAction is possible.
 func CanLose(w Workload) bool { return w.Produces > 0 && w.Brokers > 1 && !w.Upstream }
 
 // ClusterFaults returns the faults that need several brokers. In a real cluster no leader can be moved.
-func ClusterFaults(w Workload) (kinds []FaultKind) {
+func ClusterFaults(w Workload, l Lengths) (kinds []FaultKind) {
 	if w.Brokers > 1 {
-		kinds = append(kinds, FaultKind{Crash, CrashAction, CrashAction})
+		action := "crash " + l.down(w)
+		kinds = append(kinds, FaultKind{Crash, action, action})
 	}
 	if w.Brokers > 1 && !w.Upstream {
 		kinds = append(kinds, FaultKind{Move, "move", "move"})
@@ -53,8 +62,8 @@ func ClusterFaults(w Workload) (kinds []FaultKind) {
 // StrictCells returns the cells in which a program that ends has to succeed, unless the error is fatal. Each fault fires before
 // or after the broker handles the first, the middle or the last Produce or InitProducerId request, or the first attempt of
 // every batch. With several brokers, the faults crash and move are added. They also fire on OffsetCommit and EndTxn.
-func StrictCells(w Workload, delay time.Duration) (cells []Cell) {
-	kinds := append([]FaultKind{disconnect, {Drop, "drop", "drop"}, retriable, FatalError, delayFault(delay)}, ClusterFaults(w)...)
+func StrictCells(w Workload, l Lengths) (cells []Cell) {
+	kinds := append([]FaultKind{disconnect, {Drop, "drop", "drop"}, retriable, FatalError, delayFault(l.Delay)}, ClusterFaults(w, l)...)
 	for _, phase := range Phases {
 		produces, _ := w.requests(phase)
 		for _, f := range kinds {
@@ -63,7 +72,7 @@ func StrictCells(w Workload, delay time.Duration) (cells []Cell) {
 				cells = append(cells, NewCell("produce", phase, f.Name, at.Name, rule+at.Condition()))
 			}
 			if produces > 1 { // attempt=1 would also match each retry that has a new timestamp
-				cells = append(cells, NewCell("produce", phase, f.Name, Each, fmt.Sprintf("%s %s produce batch=new times=all", f.Produce, phase)))
+				cells = append(cells, NewCell("produce", phase, f.Name, Each, fmt.Sprintf("%s %s produce batch=new times=all", f.atEach(), phase)))
 			}
 		}
 	}
@@ -75,17 +84,17 @@ func StrictCells(w Workload, delay time.Duration) (cells []Cell) {
 			}
 		}
 	}
-	return append(cells, w.commitCells(ClusterFaults(w))...)
+	return append(cells, w.commitCells(ClusterFaults(w, l))...)
 }
 
 // LenientCells returns the cells that break only for a lost or duplicated record: an outage, a batch that is lost with its leader, and
 // faults on OffsetCommit and EndTxn that need no second broker.
-func LenientCells(w Workload) (cells []Cell) {
+func LenientCells(w Workload, l Lengths) (cells []Cell) {
 	if w.Produces > 0 {
 		cells = append(cells, NewCell("produce", Before, Outage, First, OutageAction+" before produce"+OutageLength))
 	}
 	if CanLose(w) {
-		cells = append(cells, NewCell("produce", After, Lose, First, LoseAction+" after produce attempt=1"))
+		cells = append(cells, NewCell("produce", After, Lose, First, "crash lose "+l.down(w)+" after produce attempt=1"))
 	}
 	return append(cells, w.commitCells([]FaultKind{disconnect, retriable})...)
 }
@@ -126,16 +135,18 @@ func coordinatorCells(api, phase string, f FaultKind, requests int) (cells []Cel
 // PossibleCells returns the cells of a program that ends and sends everything several times.
 func PossibleCells(brokers int, upstream bool) []Cell {
 	w := Workload{Produces: 3, Inits: 3, HandledProduces: 3, HandledInits: 3, Commits: 3, TxnEnds: 3, Brokers: brokers, Upstream: upstream}
-	return slices.Concat(singleFaultCells(w, time.Second), possibleCombinedCells())
+	return slices.Concat(singleFaultCells(w, Lengths{Delay: time.Second}), possibleCombinedCells())
 }
 
-func singleFaultCells(w Workload, delay time.Duration) []Cell {
-	return slices.Concat(StrictCells(w, delay), LenientCells(w), LateCommitCells(w, delay))
+func singleFaultCells(w Workload, l Lengths) []Cell {
+	return slices.Concat(StrictCells(w, l), LenientCells(w, l), LateCommitCells(w, l.Delay))
 }
 
-// AllCells returns all cells of a program that ends. delay and outage are the lengths of the faults delay and long-outage.
-func AllCells(w Workload, shared SharedPartition, delay, outage time.Duration) []Cell {
-	return slices.Concat(singleFaultCells(w, delay), OnePartitionCells(shared), longOutageCells(w, outage), shared.cells(OnePartitionFatal, FatalError))
+// AllCells returns all cells of a program that ends and writes to some topics.
+func AllCells(w Workload, shared SharedPartition, topics []Topic, l Lengths) []Cell {
+	return slices.Concat(
+		singleFaultCells(w, l), OnePartitionCells(shared),
+		longOutageCells(w, l.longOutage()), topicOutageCells(topics, l.longOutage()), shared.cells(OnePartitionFatal, FatalError))
 }
 
 // A SharedPartition is a partition whose batch has shared a Produce with other batches. The zero value is none.

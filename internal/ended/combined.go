@@ -3,6 +3,7 @@ package ended
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -19,17 +20,6 @@ const (
 
 // second is the position of a long outage. The first Produce would show less, because no earlier batch has used a sequence.
 const second = "second"
-
-// The longest outages. docs/clients.md gives each client a delivery limit below the one in real time.
-const (
-	VirtualOutage = 10 * time.Minute
-	RealOutage    = 25 * time.Second
-)
-
-// OutageWithin returns the length of a long outage in real time. It leaves the program half of the time limit of its run.
-func OutageWithin(timeout time.Duration) time.Duration {
-	return min(RealOutage, timeout/2)
-}
 
 // IsCombined reports whether a cell has one of the combined faults.
 func IsCombined(c Cell) bool { return c.Fault == LongOutage || c.Fault == OnePartitionFatal }
@@ -49,6 +39,35 @@ func longOutageCells(w Workload, length time.Duration) (cells []Cell) {
 	return cells
 }
 
+// A Topic is one that a program writes to.
+type Topic struct {
+	Name    string // for a cell
+	Pattern string // for a fault rule; it differs if the topic has another name in each run
+}
+
+// maxFurtherTopics is the number of topics beyond one that get a long outage of their own.
+const maxFurtherTopics = 10
+
+// topicOutageCells returns a long outage for each of several topics, because only the code for one may have a loop around the client.
+// No topic is left to the usual cell, because the topic of the second Produce may differ from run to run.
+func topicOutageCells(topics []Topic, length time.Duration) (cells []Cell) {
+	if len(topics) < 2 {
+		return nil
+	}
+	for _, t := range topics[:min(len(topics), 1+maxFurtherTopics)] {
+		cells = append(cells, NewCell("produce", After, LongOutage, FirstIn+t.Name, fmt.Sprintf("outage %s after produce topic=%s attempt=1", length, t.Pattern)))
+	}
+	return cells
+}
+
+// TopicOutages is the pattern of the long outages for single topics.
+const TopicOutages = "produce/after/" + LongOutage + "/" + FirstIn + "*"
+
+// IsTopicOutage reports whether a cell is the long outage for one of several topics.
+func IsTopicOutage(c Cell) bool {
+	return c.Fault == LongOutage && strings.HasPrefix(c.Position, FirstIn)
+}
+
 func possibleCombinedCells() []Cell {
 	return slices.Concat(
 		longOutageCells(Workload{Produces: 2, HandledProduces: 2}, RealOutage),
@@ -59,6 +78,9 @@ func possibleCombinedCells() []Cell {
 // MatchesPart reports whether a pattern matches a cell whose fault is a part of a combined cell. A user who skips or allows the part
 // means the combination, too.
 func MatchesPart(c Cell, pattern string) bool {
+	if IsTopicOutage(c) && matchesUsualOutage(pattern) {
+		return true
+	}
 	switch c.Fault {
 	case LongOutage:
 		losesResponse := c.Phase == After && matchesProduce(pattern, After, Disconnect)
@@ -69,9 +91,13 @@ func MatchesPart(c Cell, pattern string) bool {
 	return false
 }
 
-// MatchesFailedSend reports whether a pattern matches a fatal cell whose send ends like that of a long outage. For example, a program keeps
+func matchesUsualOutage(pattern string) bool {
+	return NewCell("produce", After, LongOutage, second, "").Matches(pattern) || NewCell("produce", After, LongOutage, First, "").Matches(pattern)
+}
+
+// matchesFailedSend reports whether a pattern matches a fatal cell whose send ends like that of a long outage. For example, a program keeps
 // a failed record for its next run. Its user has accepted that in the fatal cells, because no other single fault makes a send fail.
-func MatchesFailedSend(c Cell, pattern string) bool {
+func matchesFailedSend(c Cell, pattern string) bool {
 	if c.Fault != LongOutage {
 		return false
 	}

@@ -2,6 +2,7 @@ package ended
 
 import (
 	"slices"
+	"time"
 
 	"github.com/fencepostmq/fencepost/internal/verdict"
 )
@@ -11,6 +12,12 @@ type End struct {
 	Code    int
 	Hung    bool // it was killed after the timeout
 	Reached bool // the fault has fired
+
+	// These may excuse an error.
+	NoProduce     bool          // no Produce request has arrived in the whole run
+	BeforeProduce bool          // none had arrived when the fault fired
+	SentAgain     bool          // see fault.Reaction
+	Waited        time.Duration // from the fault to the end
 }
 
 // Failed reports whether the program has not ended with a success.

@@ -58,10 +58,22 @@ func damageDespiteSuccess(v *verdict.Report, promise verdict.Promise) Outcome {
 	return worstOf([]verdict.Kind{verdict.Reordered}, v)
 }
 
+// surplusCopies returns the outcome for a topic with a duplicate and more records than without faults. ok is false if there is none.
+func surplusCopies(v *verdict.Report) (o Outcome, ok bool) {
+	for _, t := range v.Topics {
+		for _, kind := range []verdict.Kind{verdict.Duplicated, verdict.ProbablyDuplicated, verdict.CommittedTwice} {
+			if t.Totals[kind] > 0 && verdict.HasTooMany(t) {
+				return OutcomeOfKind(kind), true
+			}
+		}
+	}
+	return "", false
+}
+
 // IsLoss reports whether an outcome means only that the program has not written some records.
 func IsLoss(o Outcome, v *verdict.Report) bool {
 	if o == WrongCount {
 		return !slices.ContainsFunc(v.Topics, verdict.HasSurplus)
 	}
-	return o == Missing
+	return o == Missing || o == Lost
 }

@@ -13,6 +13,7 @@ type Outcome string
 const (
 	ExactlyOnce   Outcome = "exactly once"
 	Undecided     Outcome = "undecided" // the run cannot be judged
+	Lost          Outcome = "lost"      // if the outputs are compared
 	InDoubt       Outcome = "in doubt"  // with --strict
 	ProgramFailed Outcome = "program failed"
 	Hung          Outcome = "hung"
@@ -32,3 +33,15 @@ const (
 
 // OutcomeOfKind returns the outcome of a cell whose worst finding has this kind.
 func OutcomeOfKind(k verdict.Kind) Outcome { return Outcome(strings.ReplaceAll(string(k), "_", " ")) }
+
+// OutcomeNames lists the outcomes of a verdict, and then some others.
+func OutcomeNames(others ...Outcome) []string {
+	all := []string{string(ExactlyOnce)}
+	for _, k := range verdict.Kinds {
+		all = append(all, string(OutcomeOfKind(k)))
+	}
+	for _, o := range others {
+		all = append(all, string(o))
+	}
+	return all
+}

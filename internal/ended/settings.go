@@ -1,36 +1,66 @@
 package ended
 
 import (
+	"errors"
 	"fmt"
 	"slices"
-	"time"
-)
+	"strings"
 
-// DefaultDelay is the length of the fault delay in real time.
-const DefaultDelay = 5 * time.Second
+	"github.com/fencepostmq/fencepost/internal/verdict"
+)
 
 // Settings are what the options of a sweep in a Go test have set. Option is kafkatest.Option, which this package cannot import.
 type Settings[Option any] struct {
 	Only, Skip []string // patterns, see Cell.Matches
 	All        bool     // also the lenient cells
-	Delay      time.Duration
-	Broker     []Option
+	Allow      []string // PATTERN[=OUTCOME]
+	Lengths
+	Broker []Option
 
 	RealTime   bool
 	AtOnce     int // runs in real time; 0 for all
 	NoForcedGC bool
 }
 
+// Check returns an error for an invalid option in the sweep of a function.
+func (s *Settings[Option]) Check() error {
+	_, err := s.allowances()
+	return errors.Join(err, CheckOutage("SweepOutage", s.Outage))
+}
+
+func (s *Settings[Option]) allowances() (all []Allowance, err error) {
+	for _, entry := range s.Allow {
+		a, err := ParseAllowance(entry, OutcomeNames(Undecided, InDoubt, ProgramFailed, Hung, NotReached, CouldNotRun))
+		if err != nil {
+			return nil, fmt.Errorf("SweepAllow %w", err)
+		}
+		all = append(all, a)
+	}
+	return all, nil
+}
+
+// Allows reports whether the options accept an outcome of a cell.
+func (s *Settings[Option]) Allows(c Cell, o Outcome, v *verdict.Report) bool {
+	allowed, _ := s.allowances() // see Check
+	allowed = AllowancesOf(c, allowed, s.Skip)
+	return slices.ContainsFunc(append(OtherNames(c, o, v), o), func(name Outcome) bool { return Allows(allowed, c, name) })
+}
+
 // NoCell is the error of a sweep in which Select returns no cell.
 const NoCell = "SweepOnly and SweepSkip leave no cell; see fencepost docs cells#select-and-allow-cells"
 
-// Select returns the cells that the patterns choose, and a note for each pattern of Only that matches no cell.
+// Select returns the cells that the patterns choose, and a note for each pattern of Only or Allow that matches no cell.
 func (s *Settings[Option]) Select(all []Cell) (cells []Cell, notes []string) {
-	for _, pattern := range s.Only {
-		if !slices.ContainsFunc(all, func(c Cell) bool { return c.Matches(pattern) }) {
-			notes = append(notes, fmt.Sprintf("SweepOnly(%q) matches no cell of this sweep", pattern))
+	check := func(option string, entries []string) {
+		for _, entry := range entries {
+			pattern, _, _ := strings.Cut(entry, "=")
+			if !slices.ContainsFunc(all, func(c Cell) bool { return c.Matches(pattern) }) {
+				notes = append(notes, fmt.Sprintf("%s(%q) matches no cell of this sweep", option, entry))
+			}
 		}
 	}
+	check("SweepOnly", s.Only)
+	check("SweepAllow", s.Allow)
 	for _, c := range all {
 		if Selects(c, s.Only, s.Skip) {
 			cells = append(cells, c)

@@ -25,7 +25,7 @@ type activeRule struct {
 	noRecords  int // matching fetches that the rule ignored, see Rule.needsRecords
 
 	hold *hold     // the requests that the rule holds now, if Rule.Delay is UntilReleased
-	ends time.Time // for a rule with Rule.For that has fired
+	ends time.Time // for a rule with Rule.For that has fired, and see Exhaust
 
 	reaction Reaction
 	outage   atomic.Pointer[outage] // of a rule with the action Outage that has fired; it needs no lock

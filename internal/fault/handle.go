@@ -52,6 +52,7 @@ func (in *Injector) injectBefore(ctx context.Context, req *wire.Request) wire.Re
 	case DelayOnly:
 		reply = in.injectAfter(ctx, req)
 	case Drop:
+		in.recordDrop(req.Conn)
 		reply.Action = wire.DropAll
 	case Kill:
 		in.Kill()
@@ -91,6 +92,7 @@ func (in *Injector) injectAfter(ctx context.Context, req *wire.Request) wire.Rep
 	in.delay(ctx, req.Conn, f)
 	switch f.rule.Action {
 	case Drop:
+		in.recordDrop(req.Conn)
 		reply.Response, reply.Action, reply.Reason = nil, wire.DropResponses, wire.ReasonNone
 	case Kill:
 		in.Kill()

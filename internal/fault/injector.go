@@ -69,6 +69,7 @@ type Injector struct {
 	asked, askedText string // the last argument of findLocked, and its normal form
 	rules            []*activeRule
 	aim              aim
+	dropped          []*wire.Conn    // see recordDrop
 	targets          []target        // reused from request to request
 	delaysEnded      context.Context // done while delays are suspended, see SuspendDelays
 	endDelays        context.CancelFunc

@@ -140,7 +140,7 @@ func (o *outage) rejects(p *leaderless, b sentBatch, req *wire.Request) bool {
 	switch {
 	case p.isRetry(&b):
 		if p.isOver {
-			o.outlasted = &Retrying{Client: req.Client, Software: req.Software, HitLimit: isAtLimit}
+			o.outlasted = &Retrying{Client: req.Client, Software: req.Software, Plain: b.producer < 0, HitLimit: isAtLimit}
 		}
 		p.retries++
 		clear(p.behind)

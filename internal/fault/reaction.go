@@ -19,6 +19,7 @@ type Reaction struct {
 // A Retrying is a client that was still retrying when an outage ended.
 type Retrying struct {
 	Client, Software string // see wire.Request
+	Plain            bool   // its batch has no producer id
 	HitLimit         bool   // the outage has ended early, because it had rejected too much
 }
 
@@ -35,6 +36,15 @@ func (in *Injector) Reaction(nameOrRule string) (Reaction, error) {
 		r.Outlasted = o.outlastedBy()
 	}
 	return r, nil
+}
+
+// Exhaust keeps a rule from firing again. Unlike a removed rule, it still follows the client's reaction.
+func (in *Injector) Exhaust(nameOrRule string) {
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	if a, err := in.findLocked(nameOrRule); err == nil {
+		a.ends = time.Now()
+	}
 }
 
 // beginReactionLocked records the first firing of a rule.

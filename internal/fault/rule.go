@@ -22,6 +22,7 @@ import (
 	"unicode"
 
 	"github.com/fencepostmq/fencepost/internal/cluster"
+	"github.com/fencepostmq/fencepost/internal/text"
 	"github.com/fencepostmq/fencepost/internal/wire"
 )
 
@@ -196,17 +197,7 @@ func (r *Rule) actionText() string {
 	return strings.Join(words, ", ")
 }
 
-// durationText returns 1m where Duration.String returns 1m0s, and us for µs.
-func durationText(d time.Duration) string {
-	text := strings.Replace(d.String(), "µ", "u", 1)
-	if strings.HasSuffix(text, "m0s") {
-		text = strings.TrimSuffix(text, "0s")
-	}
-	if strings.HasSuffix(text, "h0m") {
-		text = strings.TrimSuffix(text, "0m")
-	}
-	return text
-}
+func durationText(d time.Duration) string { return text.Duration(d) }
 
 // api returns the API as a rule spells it, such as init_producer_id.
 func (r *Rule) api() string {

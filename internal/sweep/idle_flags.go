@@ -52,8 +52,9 @@ func (o *Options) idleInSweep(b *baseline.Baseline) []string {
 		{!b.Compares() && len(o.GivenUp) > 0, "--given-up has no effect" + onlyVerdict},
 		{!b.Compares() && len(o.Promises) > 0 && (b.Reference == nil || allowsDuplicates), "--expect has no effect for a single output" + onlyVerdict},
 		{ends && b.Compares() && b.Survey.Ordered, "--ordered has no effect" + noVerdict},
-		{ends && b.Compares() && criteria.Strict, "--strict has no effect" + noVerdict},
+		{ends && b.Compares() && criteria.Strict, "--strict has no effect" + noVerdict + "; it only rejects an error before the first record"},
 		{!ends && o.Delay != 0 && o.Delay != DefaultDelay, "--delay has no effect, because only a program that ends has cells with a delay"},
+		{!ends && o.Outage != 0, "--outage has no effect, because it applies only to a program that ends"},
 		{isApplication && b.Survey.Ordered, "--ordered has no effect with --requests"},
 		{isApplication && !criteria.Identity.Empty(), "--identity has no effect with --requests"},
 	})

@@ -40,10 +40,16 @@ const (
 	maxParallelUpstream = 8
 )
 
+// timeoutWait is about how long a producer with default settings waits for its client's timeouts, on average over its cells.
+const timeoutWait = 12 * time.Second
+
 // parallelism returns how many runs are alive at a time, and the time between two starts. Programs mostly wait, so it is as many as
 // keep the processors busy. The gap spreads their starts, in which they use most of their CPU time. memory is in bytes; 0 for no limit.
 func parallelism(b *baseline.Baseline, processors int, memory int64) (runs int, gap time.Duration) {
 	cpu, size, length := costOfCell(b)
+	if b.Program == spec.Ends {
+		length += timeoutWait
+	}
 	runs = max(processors, min(maxParallel, int(length*time.Duration(processors)/cpu)))
 	if b.Cost.Memory == 0 && b.Cost.CPU == 0 || b.Spec.Signal != "" { // the cost is unknown, or is that of another process than the service
 		runs = processors

@@ -24,7 +24,14 @@ func (o *Options) allTrials(b *baseline.Baseline) ([]cell.Trial, []cell.Untried)
 		faults.MarkQuick(all)
 		return append(all, o.namedKills(b)...), append(b.Profile.HiddenCalls(), left...)
 	}
-	all := b.Profile.TrialsOfEnded(o.Delay, ended.OutageWithin(b.Timeout()))
+	lengths := ended.Lengths{Delay: o.Delay, Outage: o.Outage, DefaultOutage: ended.OutageWithin(b.Timeout())}
+	all := b.Profile.TrialsOfEnded(lengths)
+	for i, t := range all {
+		all[i].ExtraTime = lengths.OutageIn(t.Cell)
+		if t.Fault == cell.Delay && o.Timeout == 0 {
+			all[i].ExtraTime = o.Delay
+		}
+	}
 	faults.MarkQuickEnded(all)
 	return all, nil
 }
@@ -108,5 +115,5 @@ func (o *Options) keepQuick(trials []cell.Trial, left []cell.Untried, r *result.
 // expectsKills reports whether the user holds a program to its promise when it is killed in a cell.
 func (o *Options) expectsKills(profile *cell.Profile, c cell.Cell) bool {
 	covers := func(pattern string) bool { return faults.MatchesKill(profile, c, pattern) }
-	return !slices.ContainsFunc(o.Skip, covers) && !slices.ContainsFunc(o.Allow, func(a result.Allowance) bool { return covers(a.Pattern) })
+	return !slices.ContainsFunc(o.Skip, covers) && !slices.ContainsFunc(o.Allow, func(a ended.Allowance) bool { return covers(a.Pattern) })
 }

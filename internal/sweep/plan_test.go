@@ -44,7 +44,7 @@ func TestCells(t *testing.T) {
 		}
 	}
 	w := cell.Workload{Produces: 3, Inits: 1, HandledProduces: 3, HandledInits: 1, Commits: 3, TxnEnds: 3, Brokers: 3}
-	if slices.ContainsFunc(ended.StrictCells(w, time.Second), ended.IsLenient) || slices.ContainsFunc(append(ended.LenientCells(w), ended.LateCommitCells(w, time.Second)...), func(c cell.Cell) bool { return !ended.IsLenient(c) }) {
+	if slices.ContainsFunc(ended.StrictCells(w, ended.Lengths{Delay: time.Second}), ended.IsLenient) || slices.ContainsFunc(append(ended.LenientCells(w, ended.Lengths{}), ended.LateCommitCells(w, time.Second)...), func(c cell.Cell) bool { return !ended.IsLenient(c) }) {
 		t.Error("isLenient does not tell the two kinds of cells apart")
 	}
 }
@@ -79,14 +79,14 @@ func TestShards(t *testing.T) {
 	var got []string
 	for i := 1; i <= 3; i++ {
 		s, n := Selection{Shard: Shard{i, 3}}, 1+i
-		plan := cell.EndedTrials(ended.StrictCells(cell.Workload{Produces: n, HandledProduces: n}, time.Second))
+		plan := cell.EndedTrials(ended.StrictCells(cell.Workload{Produces: n, HandledProduces: n}, ended.Lengths{Delay: time.Second}))
 		cells := cellsOf(s.choose(plan, cell.EndedTrials(ended.PossibleCells(0, false)), func(t cell.Trial) bool { return s.Includes(t.Cell) }))
 		if len(cells) < 8 {
 			t.Errorf("shard %d has only %d cells", i, len(cells))
 		}
 		got = append(got, names(cells)...)
 	}
-	for _, name := range names(ended.StrictCells(cell.Workload{Produces: 2, HandledProduces: 2}, time.Second)) {
+	for _, name := range names(ended.StrictCells(cell.Workload{Produces: 2, HandledProduces: 2}, ended.Lengths{Delay: time.Second})) {
 		if !slices.Contains(got, name) {
 			t.Errorf("no shard has %s", name)
 		}

@@ -44,7 +44,7 @@ func (s *session) playCells(b *baseline.Baseline, trials []cell.Trial, earlier *
 	s.runner.SetLimit(parallel)
 	cells := s.newScheduler(s.ctx, b, parallel, gap)
 	defer cells.stop() // no cell needs the runs that still go on
-	cells.excused = result.Excuses{Allowed: o.Allow, Skipped: o.Skip, Known: result.KnownBugs(earlier)}
+	cells.excused = result.Excuses{Allowed: slices.Concat(o.Allow, result.AllowedBy(earlier)), Skipped: o.Skip, Known: result.KnownBugs(earlier)}
 	s.head.takeOver(cells, trials)
 	cells.done = func(c *result.CellResult) {
 		if c.Fault == cell.Replay {

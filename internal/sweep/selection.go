@@ -14,7 +14,6 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/faults"
 	"github.com/fencepostmq/fencepost/internal/sweep/httpfile"
 	"github.com/fencepostmq/fencepost/internal/sweep/lists"
-	"github.com/fencepostmq/fencepost/internal/sweep/result"
 	"github.com/fencepostmq/fencepost/internal/sweep/spec"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
@@ -155,7 +154,7 @@ func ParseShard(text string) (Shard, error) {
 // CheckPattern returns an error if a pattern matches no cell that a program with these flags may have.
 func CheckPattern(p *spec.Program, pattern string) error {
 	want := "produce/after/disconnect/first"
-	anyTopic, _, hasTopic := strings.Cut(pattern, cell.FirstIn)
+	anyTopic, _, hasTopic := strings.Cut(pattern, ended.FirstIn)
 	general := cell.WithoutKind(pattern)
 	if general == "" && pattern != "" {
 		general = "*"
@@ -193,13 +192,12 @@ var routePattern = text.Regexp(`(^|[/:])(` + strings.Join(httpfile.Methods, "|")
 func withAnyRoute(pattern string) string { return routePattern().ReplaceAllString(pattern, "${1}POST") }
 
 // ParseAllowance reads PATTERN[=OUTCOME].
-func ParseAllowance(p *spec.Program, spec string) (result.Allowance, error) {
-	pattern, name, _ := strings.Cut(spec, "=")
-	o := strings.ReplaceAll(name, "-", " ")
-	if o != "" && !slices.Contains(cell.OutcomeNames(), o) {
-		return result.Allowance{}, fmt.Errorf("%q: unknown outcome %q: want %s", spec, name, text.JoinOr(cell.OutcomeNames()))
+func ParseAllowance(p *spec.Program, spec string) (ended.Allowance, error) {
+	a, err := ended.ParseAllowance(spec, cell.OutcomeNames())
+	if err != nil {
+		return a, err
 	}
-	return result.Allowance{Pattern: pattern, Outcome: cell.Outcome(o)}, CheckPattern(p, pattern)
+	return a, CheckPattern(p, a.Pattern)
 }
 
 // leftOut returns the trials of a plan that do not run, apart from those at later requests.

@@ -30,7 +30,7 @@ import (
 type Options struct {
 	spec.Program
 	Selection
-	Allow    []result.Allowance
+	Allow    []ended.Allowance
 	Forbid   []string // names of notes
 	FailFast bool
 	Earlier  string   // the file with the JSON report of an earlier sweep, whose bugs break no cell
@@ -47,6 +47,7 @@ type Options struct {
 	Parallel int           // runs at a time; 0 to choose from the run without faults
 	Timeout  time.Duration // of one run; 0 for the default
 	Delay    time.Duration // of the fault delay
+	Outage   time.Duration // of the fault long-outage, and of a single crash; 0 for their defaults
 	Hold     time.Duration // how long the program gets no input after a warning about real data
 	Timers   pace.Timers   // the zero value for DefaultTimers
 
@@ -91,7 +92,7 @@ func (o *Options) check() error {
 	if o.Repeat < 0 || o.Repeat > MaxRepeat {
 		return fmt.Errorf("invalid --repeat %d: want 1 to %d", o.Repeat, MaxRepeat)
 	}
-	return nil
+	return ended.CheckOutage("--outage", o.Outage)
 }
 
 // Run runs a sweep. If ctx ends while cells run, the result has those that had ended. The result is never nil: after an error, it has that error.

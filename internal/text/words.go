@@ -46,3 +46,23 @@ func About(d time.Duration) string {
 	}
 	return fmt.Sprintf("about %.0f min", d.Minutes())
 }
+
+// GoDuration returns a duration of whole seconds as Go code, such as 6*time.Minute.
+func GoDuration(d time.Duration) string {
+	if d%time.Minute == 0 {
+		return fmt.Sprintf("%d*time.Minute", d/time.Minute)
+	}
+	return fmt.Sprintf("%d*time.Second", d/time.Second)
+}
+
+// Duration returns 1m where Duration.String returns 1m0s, and us for µs.
+func Duration(d time.Duration) string {
+	s := strings.Replace(d.String(), "µ", "u", 1)
+	if strings.HasSuffix(s, "m0s") {
+		s = strings.TrimSuffix(s, "0s")
+	}
+	if strings.HasSuffix(s, "h0m") {
+		s = strings.TrimSuffix(s, "0m")
+	}
+	return s
+}

@@ -44,10 +44,13 @@ func LacksRecords(t Topic) bool {
 	return t.hasWrongCount() && (t.committed < *t.Expected || t.hidden() > 0)
 }
 
-// HasSurplus reports whether a topic has more records than expected, and its promise does not allow that.
-func HasSurplus(t Topic) bool {
-	return t.hasWrongCount() && t.committed > *t.Expected && t.promise != PromiseAtLeastOnce
+// HasTooMany reports whether a topic has more records than expected, and its promise does not allow that.
+func HasTooMany(t Topic) bool {
+	return t.Expected != nil && t.committed > *t.Expected && t.promise != PromiseAtLeastOnce
 }
+
+// HasSurplus is HasTooMany, unless the duplicates that were found explain the number.
+func HasSurplus(t Topic) bool { return t.hasWrongCount() && HasTooMany(t) }
 
 // hasOnlySurplus reports whether a topic has more records than expected, and no duplicate hides a missing one.
 func (t *Topic) hasOnlySurplus() bool {

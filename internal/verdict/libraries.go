@@ -1,6 +1,9 @@
 package verdict
 
-import "strings"
+import (
+	"strings"
+	"time"
+)
 
 // A Library has the settings of one client library. Nothing but advice may depend on it. A setting is "" if the library has none.
 type Library struct {
@@ -9,21 +12,33 @@ type Library struct {
 
 	DeliveryLimit     string // gives a record up within a sweep's outage
 	RetryFirstRequest string // is needed for a retry if the first request of a connection is cut
+
+	// These are its defaults, as in docs/clients.md.
+	RequestTimeout time.Duration // after which it stops waiting for a response
+	GivesUpAfter   time.Duration // with idempotence; 0 if it counts its retries
 }
+
+// Never is the GivesUpAfter of a library that retries for ever.
+const Never time.Duration = -1
 
 const kafkaGo = "segmentio/kafka-go"
 
 var libraries = []Library{
-	{kafkaGo, "", "", "MaxAttempts: 10", ""},
-	{"rdkafka", "enable.idempotence=true", "acks=all", "delivery.timeout.ms=10000", ""},
-	{"confluent-kafka", "enable.idempotence=true", "acks=all", "delivery.timeout.ms=10000", ""},
-	{"apache-kafka-java", "enable.idempotence=true", "acks=all", "delivery.timeout.ms=20000", ""},
-	{"kgo", "remove kgo.DisableIdempotentWrite", "kgo.RequiredAcks", "kgo.RecordDeliveryTimeout(10*time.Second)", "kgo.AlwaysRetryEOF()"},
-	{"sarama", "Producer.Idempotent = true, with Net.MaxOpenRequests = 1", "RequiredAcks = WaitForAll", "Producer.Retry.Max = 20", ""},
-	{"aiokafka", "enable_idempotence=True", "acks='all'", "", ""},
-	{"kafka-python", "enable_idempotence=True", "acks='all'", "delivery_timeout_ms=20000", ""},
-	{"kafkajs", "idempotent: true", "acks: -1", "retry: { retries: 10, maxRetryTime: 100 }", ""},
-	{"platformatic", "idempotent: true", "acks: -1", "retries: 10", ""},
+	{kafkaGo, "", "", "MaxAttempts: 10", "", 10 * time.Second, 0},
+	{"rdkafka", "enable.idempotence=true", "acks=all", "delivery.timeout.ms=10000", "", time.Minute, 5 * time.Minute},
+	{"confluent-kafka", "enable.idempotence=true", "acks=all", "delivery.timeout.ms=10000", "", time.Minute, 5 * time.Minute},
+	{"apache-kafka-java", "enable.idempotence=true", "acks=all", "delivery.timeout.ms=20000 with request.timeout.ms=2000", "", 30 * time.Second, 2 * time.Minute},
+	{"kgo", "remove kgo.DisableIdempotentWrite", "kgo.RequiredAcks", "kgo.RecordDeliveryTimeout(10*time.Second)", "kgo.AlwaysRetryEOF()", 20 * time.Second, Never},
+	{"sarama", "Producer.Idempotent = true, with Net.MaxOpenRequests = 1", "RequiredAcks = WaitForAll", "Producer.Retry.Max = 20", "", 30 * time.Second, 0},
+	{"aiokafka", "enable_idempotence=True", "acks='all'", "", "", 40 * time.Second, Never},
+	{"kafka-python", "enable_idempotence=True", "acks='all'", "delivery_timeout_ms=20000 with request_timeout_ms=2000", "", 30 * time.Second, 2 * time.Minute},
+	{"kafkajs", "idempotent: true", "acks: -1", "retry: { retries: 10, maxRetryTime: 100 }", "", 30 * time.Second, 0},
+	{"platformatic", "idempotent: true", "acks: -1", "retries: 10", "", 30 * time.Second, Never},
+}
+
+// RetriesForEver reports whether the library never gives a record up by default.
+func (l Library) RetriesForEver(isIdempotent bool) bool {
+	return l.GivesUpAfter == Never && (isIdempotent || l.name == "kgo")
 }
 
 // LibraryOf returns the library of a client, or the zero value. A library that does not send its name often has it in its default client id.

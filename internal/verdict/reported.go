@@ -20,7 +20,7 @@ func (r Reported) name() string {
 	return "a record"
 }
 
-const adviceOnReport = "report a record as written only after its own acknowledgement, or after the commit of its transaction: a request can fail in one partition and succeed in the others"
+const adviceOnReport = "report a record as written only after its own acknowledgement, or after the commit of its transaction: a buffered record needs a flush, and a request can fail in one partition and succeed in the others"
 
 // addUnstored adds a finding for each record that the program has reported as written, and that the topic lacks.
 func (t *Topic) addUnstored(all []Reported) {

@@ -26,6 +26,9 @@ func (c *Conn) State() ConnState {
 	return ConnOpen
 }
 
+// IsServed reports whether the broker still serves the connection. Any goroutine may call it.
+func (c *Conn) IsServed() bool { return c.ctx != nil && c.ctx.Err() == nil }
+
 // recordEnd records who has ended the connection, before the broker closes the socket.
 func (c *Conn) recordEnd() {
 	if c.State() == ConnClosedByClient {

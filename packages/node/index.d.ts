@@ -117,6 +117,8 @@ export interface SweepOptions extends Pick<Options, 'faults' | 'brokers' | 'seed
   list?: boolean
   /** How long the service may be silent while it works, such as `30s`. */
   wait?: string
+  /** For a program that ends: how long a `long-outage` lasts at most, and a crashed leader stays down, such as `6m`. */
+  outage?: string
   /** How many instances of the service may run at a time. */
   instances?: number
   /** For each environment variable the URL of a server that gets faults, too. */

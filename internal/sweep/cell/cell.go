@@ -22,7 +22,6 @@ const (
 	First  = ended.First
 	Each   = ended.Each
 
-	FirstIn = "first-in-" // before the name of a topic
 )
 
 // The faults that programs which end meet, too.

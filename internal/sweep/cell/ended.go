@@ -2,15 +2,18 @@ package cell
 
 import (
 	"strings"
-	"time"
 
 	"github.com/fencepostmq/fencepost/internal/ended"
 	"github.com/fencepostmq/fencepost/internal/sweep/naming"
 )
 
-// TrialsOfEnded returns all trials of a program that ends. delay and outage are the lengths of the faults delay and long-outage.
-func (pr *Profile) TrialsOfEnded(delay, outage time.Duration) []Trial {
-	return EndedTrials(ended.AllCells(pr.Workload, pr.sharedPartition(), delay, outage))
+// TrialsOfEnded returns all trials of a program that ends.
+func (pr *Profile) TrialsOfEnded(lengths ended.Lengths) []Trial {
+	var topics []ended.Topic
+	for _, name := range pr.Outputs {
+		topics = append(topics, ended.Topic{Name: name, Pattern: strings.ReplaceAll(name, naming.PlaceholderRun, "*")})
+	}
+	return EndedTrials(ended.AllCells(pr.Workload, pr.sharedPartition(), topics, lengths))
 }
 
 // OnePartitionTrials returns the cell in which one partition of a Produce fails, if the process writes to several in one request.

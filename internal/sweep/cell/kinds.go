@@ -141,7 +141,7 @@ func (pr *Profile) AtStep(k *Kind, s Step, phase, fault string, action Action) T
 	}
 	at := ended.FirstRequest
 	if len(pr.Outputs) > 1 {
-		at.Name = FirstIn + s.Topic
+		at.Name = ended.FirstIn + s.Topic
 	}
 	t := Target{"produce", TopicCondition([]string{s.Topic}) + FirstAttempt, 1}.Trial(phase, fault, action, at)
 	t.Point.Of = s.Of

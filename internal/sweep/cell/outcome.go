@@ -3,7 +3,6 @@ package cell
 import (
 	"github.com/fencepostmq/fencepost/internal/ended"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
-	"github.com/fencepostmq/fencepost/internal/verdict"
 )
 
 // An Outcome is the result of a cell: the worst kind of finding of the verdict, or one of these.
@@ -32,12 +31,5 @@ const (
 
 // OutcomeNames lists all outcomes.
 func OutcomeNames() []string {
-	all := []string{string(ExactlyOnce)}
-	for _, k := range verdict.Kinds {
-		all = append(all, string(ended.OutcomeOfKind(k)))
-	}
-	for _, o := range []Outcome{Lost, HalfDone, Unexpected, WrongValue, Moved, GivenUp, Blocked, Undecided, InDoubt, Stalled, ProgramFailed, Hung, NotReached, CouldNotRun} {
-		all = append(all, string(o))
-	}
-	return all
+	return ended.OutcomeNames(Lost, HalfDone, Unexpected, WrongValue, Moved, GivenUp, Blocked, Undecided, InDoubt, Stalled, ProgramFailed, Hung, NotReached, CouldNotRun)
 }

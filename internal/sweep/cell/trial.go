@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/fencepostmq/fencepost/internal/ended"
 	"github.com/fencepostmq/fencepost/internal/fault"
@@ -17,10 +18,11 @@ import (
 // A Trial is a cell with what it takes to play it. Runs without faults and single runs are trials, too.
 type Trial struct {
 	Cell
-	Purpose  Purpose
-	Point    Point
-	Action   Action
-	AtLaunch bool // the broker starts with the rule, so that it comes before those of a scenario
+	Purpose   Purpose
+	Point     Point
+	Action    Action
+	AtLaunch  bool          // the broker starts with the rule, so that it comes before those of a scenario
+	ExtraTime time.Duration // that the run gets beyond its limit, because the fault lasts so long
 
 	Record int // that the fault is aimed at if the cell of a service has a Kind, or AnyRecord
 	// IsRedundant says that other cells find the same. It runs only if a pattern or an earlier report asks for it.
@@ -142,7 +144,7 @@ const MaxOwnCells = 10
 func (pr *Profile) InEachTopic(fault string, action Action) (all []Trial) {
 	for _, topic := range pr.Outputs[:min(len(pr.Outputs), MaxOwnCells)] {
 		if len(pr.Outputs) > 1 {
-			t := Target{"produce", TopicCondition([]string{topic}) + " attempt=1", 1}.Trial(Before, fault, action, ended.Position{Name: FirstIn + topic, Nth: 1})
+			t := Target{"produce", TopicCondition([]string{topic}) + " attempt=1", 1}.Trial(Before, fault, action, ended.Position{Name: ended.FirstIn + topic, Nth: 1})
 			t.AtLaunch = true
 			all = append(all, t)
 		}

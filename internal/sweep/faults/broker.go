@@ -95,7 +95,7 @@ var crashFault = &Fault{
 // atCluster returns the cells of a fault that needs several brokers.
 // It returns none if the cluster does not allow the fault. A crash or a move has the same action at a coordinator as at a Produce.
 func atCluster(profile *cell.Profile, name string, targets ...cell.Target) (all []cell.Trial) {
-	for _, f := range ended.ClusterFaults(profile.Workload) {
+	for _, f := range ended.ClusterFaults(profile.Workload, ended.Lengths{}) {
 		if f.Name != name {
 			continue
 		}

@@ -151,7 +151,7 @@ var damage = []cell.Outcome{cell.Lost, cell.HalfDone, cell.Unexpected, cell.Dupl
 
 // endedFaults are those that only programs which end meet.
 var endedFaults = []*Fault{
-	{Name: cell.Drop, Class: cell.ClassFailure, Verb: "met", Moment: "a drop {}", Tried: failedWrites},
+	{Name: cell.Drop, Class: cell.ClassFailure, Verb: "met", Moment: "a drop {}", Tried: failedWrites, Slow: true},
 	{Name: cell.Retriable, Class: cell.ClassFailure, Verb: "met", Moment: "a retriable error {}", Tried: failedWrites},
 	{Name: cell.Delay, Class: cell.ClassFailure, Verb: "met", Moment: "a delay {}", Tried: "slow responses"},
 	{

@@ -88,6 +88,7 @@ func (v *Values) Flags() []Flag {
 		{Name: "repeat", Group: Cells, Field: &v.Repeat, Max: sweep.MaxRepeat, Usage: "run each cell `N` times"},
 		{Name: "disturb", Group: Cells, Field: &v.Disturb, Usage: "add a cell in which `COMMAND` breaks a dependency for a moment"},
 		{Name: "response", Group: Cells, Field: &v.Responses, Path: afterName, ByName: true, Usage: "add cells in which an HTTP dependency returns the error response that you have saved in a file, as `NAME=FILE`; repeatable"},
+		{Name: "outage", Group: Cells, Field: &v.Outage, Usage: "for a program that ends: how long a long-outage lasts at most, and a crashed leader stays down (default: 25s and 500ms)"},
 
 		{Name: "expect", Group: Outcomes, Field: new([]string), Usage: "expect `exactly-once|at-least-once` of all outputs, or of one topic or table, as in invoices=at-least-once; repeatable"},
 		{Name: "last", Group: Outcomes, Field: &v.Last, Single: true, Usage: "compare only the last value of each key in a topic, or one JSON field of that value, as `TOPIC[=FIELD]`; repeatable"},
@@ -102,7 +103,7 @@ func (v *Values) Flags() []Flag {
 		{Name: "parallel", Group: Speed, Field: &v.Parallel, Max: maxParallel, Usage: "`N` runs at a time (default: by CPU and memory)"},
 		{Name: "fail-fast", Group: Speed, Field: &v.FailFast, Usage: "end at the first bug that is confirmed"},
 		{Name: "wait", Group: Speed, Field: &v.Wait, Single: true, Usage: "wait this long for late outputs"},
-		{Name: "timeout", Group: Speed, Field: &v.Timeout, Single: true, Usage: "limit the time of each run (default: 3m for a service or an application, and 1m in a sweep of a program that ends)"},
+		{Name: "timeout", Group: Speed, Field: &v.Timeout, Single: true, Usage: "limit the time of each run (default: 3m for a service or an application, and 1m in a sweep of a program that ends, without its waits for a dropped or delayed response)"},
 		{Name: "abort-transactions", Group: Speed, Field: &v.AbortTransactions, Single: true, Usage: "abort a killed program's transactions at once"},
 		{Name: "plain-starts", Group: Speed, Field: &v.PlainStarts, Usage: "do not set JAVA_TOOL_OPTIONS and NODE_COMPILE_CACHE, with which a JVM and Node start faster"},
 

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/ended"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/cause"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
@@ -41,11 +42,12 @@ type Decision struct {
 	Problems []Problem
 	Events   []trace.Event // of the recording, with marks at the causes
 
-	Notes     []note.Note    // for the result of the sweep
-	Untried   []cell.Untried // the same
-	SideSinks []string       // the sinks outside the usual flow that the run has written to
-	Compared  bool           // the outcome is that of the comparison
-	HasAdvice bool           // Report says what to do
+	Notes     []note.Note     // for the result of the sweep
+	Untried   []cell.Untried  // the same
+	TooShort  *ended.TooShort // nil unless the fault has ended before the client's timeout
+	SideSinks []string        // the sinks outside the usual flow that the run has written to
+	Compared  bool            // the outcome is that of the comparison
+	HasAdvice bool            // Report says what to do
 
 	wait time.Duration // of --wait, for the advice of Explain
 }

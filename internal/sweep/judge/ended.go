@@ -9,19 +9,25 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
+	"github.com/fencepostmq/fencepost/internal/text"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 )
 
 // judgeEnded judges a cell of a program that ends, such as a producer that writes some records and exits.
 // It has two sources: the verdict about the Kafka requests, and the comparison of the outputs with those without faults.
 func judgeEnded(decision *Decision, r *recording.Recording, b *baseline.Baseline, rules *Rules) {
-	end := ended.End{Code: r.ExitCode, Hung: r.Ending == recording.TimedOut, Reached: r.Reached}
+	end := ended.End{Code: r.ExitCode, Hung: r.Ending == recording.TimedOut, Reached: r.Reached, NoProduce: r.NoProduce, SentAgain: r.SentAgain}
 	var ofOutputs []Problem
 	if b.Reference != nil {
 		ofOutputs = Explain(decision, r, b, rules, b.Reference.Compare(r.Outputs), nil)
 	}
 	if end.Failed() { // the user knows that records may be missing, so only duplicates count
 		ofOutputs = slices.DeleteFunc(ofOutputs, func(p Problem) bool { return p.Outcome != cell.Duplicated })
+	}
+	for i, p := range ofOutputs {
+		if ended.IsTopicOutage(r.Cell) && p.Outcome != cell.Duplicated { // see ended.Decide
+			ofOutputs[i].Breaks = false
+		}
 	}
 
 	v := r.Verdict
@@ -30,14 +36,21 @@ func judgeEnded(decision *Decision, r *recording.Recording, b *baseline.Baseline
 	}
 	decision.Report = strings.TrimSuffix(v.String(), "\n")
 	decision.HasAdvice = slices.ContainsFunc(v.Topics, hasAdvice)
-	if b.Compares() { // the comparison replaces the verdict, so ended.Judge has to judge only the exit
+	if b.Compares() { // the comparison replaces the verdict, so ended.Decide has to judge only the exit
 		v = &verdict.Report{State: verdict.ExactlyOnce}
 	}
-	outcome, breaks := ended.Judge(r.Cell, end, v, b.Survey.Criteria.Expect)
+	d := ended.Decide(r.Cell, end, v, ended.Rules{Criteria: b.Survey.Criteria})
+	outcome := d.Outcome
 	decision.Outcome = outcome
 	decision.Compared = len(ofOutputs) > 0 && (b.Compares() || outcome == cell.ExactlyOnce)
 
-	p := Problem{Outcome: outcome, Breaks: breaks, Warns: outcome == cell.Hung && !breaks, Advice: adviceFor(r, outcome, v, b)}
+	p := Problem{Outcome: outcome, Breaks: d.Breaks, Warns: outcome == cell.Hung && !d.Breaks, Advice: adviceFor(r, d, v, b)}
+	if outcome == cell.ProgramFailed {
+		p.Text = fmt.Sprintf("the program ended with exit code %d", r.ExitCode)
+	}
+	if d.Excuse != "" && !d.Breaks {
+		decision.Note = "its error fails only with --strict, because " + d.Excuse + "; " + p.Advice
+	}
 	switch {
 	case outcome == cell.ExactlyOnce:
 		decision.Problems = ofOutputs
@@ -54,7 +67,6 @@ func judgeEnded(decision *Decision, r *recording.Recording, b *baseline.Baseline
 		}
 		decision.Problems = append(ofOutputs, p)
 	case b.Compares():
-		p.Text = fmt.Sprintf("the program ended with exit code %d", r.ExitCode)
 		decision.Problems = append(ofOutputs, p)
 	default: // the verdict has found the problem, and the comparison adds the names of the records
 		p.Verdict = decision.Report
@@ -69,29 +81,45 @@ func judgeEnded(decision *Decision, r *recording.Recording, b *baseline.Baseline
 		}
 	}
 	if r.Outlasted != nil {
-		decision.Untried = []cell.Untried{notGivenUpWithin(b.Timeout(), r.Outlasted)}
+		decision.TooShort = new(ended.NotGivenUp(r.Cell, r.Outlasted))
+	}
+	if short, ok := ended.NotTimedOut(r.Cell, end, outcome, verdict.LibraryOf(r.HitSoftware, r.HitClient)); ok {
+		decision.TooShort = &short
 	}
 }
 
+func adviceOnHang(r *recording.Recording, b *baseline.Baseline) string {
+	switch {
+	case b.Spec.Timeout > 0:
+		return fmt.Sprintf("the program did not end within --timeout %s. Maybe its client still waits for a response:"+
+			" raise --timeout, or leave it out, because the default limit does not count that wait", b.Timeout())
+	case r.AwaitsResponse:
+		return "the client has kept a connection for minutes on which no response came: give it a request timeout, or if yours is longer, set --timeout"
+	}
+	return fmt.Sprintf("the program did not end within %s after the fault: look for a retry or a wait without a limit; if it is only slow, set --timeout", b.Timeout())
+}
+
 // adviceFor returns what to do about an outcome of a program that ends.
-func adviceFor(r *recording.Recording, o cell.Outcome, v *verdict.Report, b *baseline.Baseline) string {
-	c := r.Cell
+func adviceFor(r *recording.Recording, d ended.Decision, v *verdict.Report, b *baseline.Baseline) string {
+	c, o := r.Cell, d.Outcome
 	switch o {
 	case cell.Hung:
-		return fmt.Sprintf("the program did not end within --timeout %s. Maybe its client still waits for a response:"+
-			" shorten the client's request timeout (librdkafka: socket.timeout.ms, 60 s by default) or raise --timeout", b.Timeout())
+		return adviceOnHang(r, b)
 	case cell.ProgramFailed:
 		advice := ended.AdviceAfterFailure(c, verdict.LibraryOf(r.HitSoftware, r.HitClient))
-		if c.Fault == cell.Fatal || ended.IsLenient(c) {
+		if !d.Breaks {
 			return advice
 		}
-		return advice + "; if the program may give up, as at a deadline, use --allow '*=program failed'"
+		return advice + "; if the program may give up, as at a deadline, use --allow " + text.ShellWord(ended.AllowFailure)
 	case cell.Undecided:
 		return "a record is not stored as it was sent, but another may stand for it. If that is a second attempt with another header or field, " +
 			"name the part that stays with --identity, such as --identity key"
 	case ended.WrongCount:
-		if ended.IsCombined(c) && isLoss(o, v) {
+		if ended.IsCombined(c) && ended.IsLoss(o, v) {
 			return "" // the program has stopped at the failed send, see explainCombined
+		}
+		if c.Fault == cell.Fatal && slices.ContainsFunc(v.Topics, verdict.LacksRecords) {
+			return "exit with an error if a record is not written, because no retry cures this fault"
 		}
 		if slices.ContainsFunc(v.Topics, hasEqualRecords) {
 			return "some records are equal: name their unique part with --identity, such as --identity key, to see which were written twice"

@@ -15,24 +15,6 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 )
 
-// A clock is the time limit of a run. It starts again at each fault of the cell, so that those do not use it up.
-type clock struct {
-	limit   time.Duration
-	waiting func(what string)
-
-	began, restarted time.Time // zero while there is no limit
-	faults           int
-	told             time.Duration // since began
-}
-
-func (c *clock) start() { c.began, c.restarted = time.Now(), time.Now() }
-
-func (c *clock) restart() {
-	if !c.began.IsZero() {
-		c.restarted = time.Now()
-	}
-}
-
 // pause waits for a tick, or until the program exits or comes to the trap. It ends the run when its time is up.
 func (p *Player) pause(v *stage.Snapshot) {
 	if p.at.Started != nil && v.Connected && v.Ready && len(v.Unready) == 0 {
@@ -44,19 +26,22 @@ func (p *Player) pause(v *stage.Snapshot) {
 	var triggered <-chan struct{}
 	if p.Trap != nil {
 		if n := p.Trap.Fired(); n > c.faults {
-			c.faults = n
+			c.faults, c.firedAt = n, time.Now()
 			c.restart()
 		} else if n == 0 {
 			triggered = p.Trap.Triggered()
 		}
 		if p.Trial.Position == cell.Each && time.Since(c.began) > c.limit { // or else the run might never end
-			p.Trap.Release()
+			p.Stage.Kafka.Faults.Exhaust(p.Trial.Rule)
 		}
+	}
+	if p.isClockStopped() {
+		c.restart()
 	}
 	_, _, paused := p.Stage.Target.Times()
 	switch running := time.Since(c.began); {
 	case c.began.IsZero():
-	case time.Since(c.restarted) > c.limit+paused+p.recovery.total:
+	case time.Since(c.restarted) > c.limit+p.Trial.ExtraTime+paused+p.recovery.total:
 		p.timeOut(v)
 	case c.waiting != nil && running > max(pace.LongWait, 2*c.told, 2*p.Base.Length):
 		c.told = running
@@ -179,7 +164,7 @@ func (p *Player) timeOut(v *stage.Snapshot) {
 		detail += ": if that is no output, use --ignore"
 	}
 	if !p.Failed() {
-		p.Rec.Failing = p.failing(v)
+		p.Rec.Failing, p.Rec.AwaitsResponse = p.failing(v), p.Stage.Kafka.Faults.IsResponseAwaited()
 	}
 	p.end(recording.TimedOut, detail)
 }
@@ -228,7 +213,7 @@ func (p *Player) pendingStep(v *stage.Snapshot) string {
 	case !v.Connected:
 		return "it has not connected to the broker"
 	case p.Base.Program == spec.Ends:
-		return "it has not ended"
+		return p.pendingEnd()
 	case v.Joining > 0:
 		return "it waits to join its group"
 	case s.Outputs.HasOpenTransaction(&v.State):

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/lifecycle"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
@@ -23,6 +24,7 @@ var (
 		p.survey()
 	})
 	EndsWithFault = &Script{Play: func(p *Player) {
+		p.Stage.Kafka.Faults.FollowsRetries.Store(p.Trial.Fault == cell.Delay)
 		p.runToEnd()
 		p.takeVerdict()
 	}}
@@ -110,10 +112,11 @@ func (p *Player) takeVerdict() {
 			p.Rec.Unfired = append(p.Rec.Unfired, report)
 		}
 	}
-	if reaction, err := p.Stage.Kafka.Reaction(p.Trial.Rule); err == nil { // the program may have removed the rule
-		p.Rec.Outlasted = reaction.Outlasted
+	if reaction, err := p.Stage.Kafka.Faults.Reaction(p.Trial.Rule); err == nil { // the program may have removed the rule
+		p.Rec.Outlasted, p.Rec.SentAgain = reaction.Outlasted, reaction.SentAgain
 		p.Rec.HitClient, p.Rec.HitSoftware = reaction.Client, reaction.Software
 	}
+	p.Rec.NoProduce = p.Rec.ExitCode != 0 && p.broker.Workload().Produces == 0
 	p.broker.Close()
 	v, err := p.broker.Verdict(p.Stage.Context(), verdict.Query{Final: true})
 	p.Stage.Fail(err)

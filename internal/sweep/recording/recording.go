@@ -89,6 +89,11 @@ type Recording struct {
 
 	HitClient, HitSoftware string `json:",omitempty"` // of the request that the fault has hit
 
+	// These are set for a program that ends.
+	SentAgain      bool `json:",omitempty"` // see fault.Reaction
+	NoProduce      bool `json:",omitempty"` // it has failed, and no Produce request has arrived
+	AwaitsResponse bool `json:",omitempty"` // at the time limit, a connection with a dropped response was still open
+
 	Outlasted *fault.Retrying `json:",omitempty"` // nil unless a client has outlasted the fault long-outage
 
 	Verdict *verdict.Report `json:"-"`          // of a program that ends

@@ -37,6 +37,9 @@ var harms = map[cell.Outcome]string{
 }
 
 func harm(r *result.Result, f *result.Finding) string {
+	if f.Outcome == cell.ProgramFailed && !r.Service {
+		return "the program gave up"
+	}
 	if line, ok := harms[f.Outcome]; ok {
 		return line
 	}
@@ -77,8 +80,10 @@ func details(r *result.Result, f *result.Finding) []string {
 	} else if f.Sink != phrase.UserName(compare.Effects) && !strings.Contains(f.Text, f.Sink) {
 		lines = append(lines, string(f.Outcome)+" in "+f.Sink)
 	}
-	if f.Verdict != "" {
+	if showsVerdict(f) {
 		lines = append(lines, fmt.Sprintf("in %s, with exit code %d", c.Name(), c.ExitCode))
+	} else if f.Verdict != "" {
+		lines = append(lines, "in "+c.Name())
 	}
 	if c.BrokenRuns > 0 {
 		lines = append(lines, "it "+brokeIn(c))
@@ -109,7 +114,7 @@ func (w *textWriter) finding(r *result.Result, i int) {
 	f := &r.Findings[i]
 	w.line("")
 	w.prose("--- ", w.paint(bold, heading(r, i)))
-	if f.Verdict != "" {
+	if showsVerdict(f) {
 		w.prose("  ", text.PrintableLines(withoutAdvice(f)))
 	} else {
 		w.prose("  "+w.paint(colorOf(f.Outcome, f.Breaks), string(f.Outcome))+"  ", text.PrintableLines(f.Text))
@@ -126,6 +131,9 @@ func (w *textWriter) finding(r *result.Result, i int) {
 		w.line("  repeat with: " + text.Printable(f.Repeat))
 	}
 }
+
+// showsVerdict reports whether a finding begins with the verdict. That of a program which has given up would only list what it has not sent.
+func showsVerdict(f *result.Finding) bool { return f.Verdict != "" && f.Outcome != cell.ProgramFailed }
 
 // withoutAdvice returns the verdict of a finding without the advice that the finding ends with.
 func withoutAdvice(f *result.Finding) string {

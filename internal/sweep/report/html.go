@@ -26,7 +26,7 @@ var page = sync.OnceValue(func() *template.Template {
 	return template.Must(template.New("").Funcs(template.FuncMap{
 		"result": resultLine, "limits": limits, "background": background, "title": title, "lastLine": lastLine, "cellReport": cellReport,
 		"heading": heading, "bugs": bugs, "advice": advice, "remark": func(c result.CellResult) string { return remark(&c) },
-		"details": details, "grids": grids, "withoutAdvice": withoutAdvice, "causeUnknown": causeUnknown, "printable": text.PrintableLines,
+		"details": details, "grids": grids, "showsVerdict": showsVerdict, "withoutAdvice": withoutAdvice, "causeUnknown": causeUnknown, "printable": text.PrintableLines,
 		"draw": func(events []trace.Event, wide bool) drawing {
 			if wide {
 				return draw(events, drawnWideWindow)

@@ -19,6 +19,9 @@ const (
 	warningColor = bold + ";" + yellow
 )
 
+// commandLabel is that of a row which never wraps, because the user pastes it.
+const commandLabel = "test with"
+
 // limits returns those rows, the most important last.
 func limits(r *result.Result) []row {
 	var all rows
@@ -31,6 +34,7 @@ func limits(r *result.Result) []row {
 	all.add("left out", yellow, deselected(r)...)
 	if passed(r) {
 		all.add("UNTESTED", warningColor, untestedParts(r)...)
+		all.add(commandLabel, "", r.TestWith)
 	}
 	all = append(all, changes(r)...)
 	for _, n := range withoutTwins(r.Notes) {

@@ -93,7 +93,7 @@ func whyFailed(r *result.Result, name string) string {
 	return "the sweep ended" + progress(r)
 }
 
-// whatWasShown counts only the cells whose fault has happened, and whose outputs are right.
+// whatWasShown counts only the cells whose fault has happened and has lasted long enough, and whose outputs are right.
 func whatWasShown(r *result.Result) string {
 	right, faults := countRight(r), text.Plural(len(r.Cells), "fault")
 	switch {
@@ -124,6 +124,10 @@ func rowsOfOthers(r *result.Result) string {
 	var labels []string
 	for i := range r.Cells {
 		switch c := &r.Cells[i]; {
+		case isRight(r, c) && c.IsUntested():
+			labels = text.AppendNew(labels, `"UNTESTED"`)
+		case isRight(r, c) && c.IsTooShort():
+			labels = text.AppendNew(labels, `"not tried"`)
 		case isRight(r, c):
 		case c.Outcome == cell.NotReached:
 			labels = text.AppendNew(labels, `"note"`)
@@ -138,7 +142,7 @@ func rowsOfOthers(r *result.Result) string {
 
 func countRight(r *result.Result) (n int) {
 	for i := range r.Cells {
-		if isRight(r, &r.Cells[i]) {
+		if c := &r.Cells[i]; isRight(r, c) && !c.IsTooShort() {
 			n++
 		}
 	}

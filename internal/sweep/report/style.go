@@ -44,6 +44,10 @@ func (w *textWriter) table(rows []row) {
 	}
 	for _, row := range rows {
 		head := "  " + w.paint(row.color, fmt.Sprintf("%-*s", width, row.Label)) + "  "
+		if row.Label == commandLabel {
+			w.line(head + row.Items[0])
+			continue
+		}
 		if len(row.Items) == 1 {
 			w.prose(head, row.Items[0])
 			continue

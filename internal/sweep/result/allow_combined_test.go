@@ -7,10 +7,10 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/ended"
-	"github.com/fencepostmq/fencepost/internal/fault"
 	"github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/judge"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/result"
 	"github.com/fencepostmq/fencepost/internal/sweep/spec"
@@ -77,7 +77,7 @@ func TestExcusesOfCombinedCells(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				excused.Allowed = []result.Allowance{a}
+				excused.Allowed = []ended.Allowance{a}
 			}
 			if got := result.Judge(c.run, programThatEnds(0), excused); got.Breaks != c.breaks {
 				t.Errorf("%q breaks: %v, want %v", got.Outcome, got.Breaks, c.breaks)
@@ -104,9 +104,9 @@ func TestHangInLenientCell(t *testing.T) {
 	run := endedRun(outageBefore, verdict.Missing)
 	run.Ending = recording.TimedOut
 	for name, c := range map[string]struct {
-		allowed  []result.Allowance
+		allowed  []ended.Allowance
 		warnings int
-	}{"is a warning": {nil, 1}, "unless it is allowed": {[]result.Allowance{{Pattern: "outage", Outcome: cell.Hung}}, 0}} {
+	}{"is a warning": {nil, 1}, "unless it is allowed": {[]ended.Allowance{{Pattern: "outage", Outcome: cell.Hung}}, 0}} {
 		t.Run(name, func(t *testing.T) {
 			got := result.Judge(run, programThatEnds(0), result.Excuses{Allowed: c.allowed})
 			if findings := result.FindingsOf([]result.CellResult{got}); got.Outcome != cell.Hung || got.Breaks || len(findings) != c.warnings {
@@ -116,20 +116,20 @@ func TestHangInLenientCell(t *testing.T) {
 	}
 }
 
-func TestClientOutlastsOutage(t *testing.T) {
-	b := programThatEnds(10 * time.Second)
-	var r result.Result
-	for _, c := range []cell.Cell{outageBefore, outageAfter} {
-		run := endedRun(c)
-		run.Verdict.State, run.Outlasted = verdict.ExactlyOnce, &fault.Retrying{Software: "librdkafka 2.16"}
-		r.Cells = append(r.Cells, result.Judge(run, b, result.Excuses{}))
+func TestOutageOfTopic(t *testing.T) {
+	ofAudit := cell.New("produce", cell.After, ended.LongOutage, ended.FirstIn+"audit", "")
+	for _, kinds := range [][]verdict.Kind{{verdict.Missing, verdict.WrongCount}, {verdict.ProbablyDuplicated}, {verdict.Reordered}} {
+		if got := result.Judge(endedRun(ofAudit, kinds...), programThatEnds(0), result.Excuses{}); got.Breaks {
+			t.Errorf("%q breaks without a surplus of records", kinds)
+		}
 	}
-	r.Conclude(b, nil, nil)
-	want := cell.Untried{
-		What: "a send that the client gives up",
-		Why:  "it was still retrying when the outage ended; give it a delivery limit, such as delivery.timeout.ms=10000; your --timeout ends the outage after 5s",
+	duplicate := []judge.Problem{{Outcome: cell.Duplicated, Sink: "orders", Breaks: true}}
+	earlier := &result.Result{Cells: []result.CellResult{{Cell: outageAfter, Problems: duplicate}}}
+	if all := result.AllowedBy(earlier); !ended.Allows(all, ofAudit, cell.Duplicated) || ended.Allows(all, outageAfter, cell.Duplicated) {
+		t.Errorf("a report with one outage allows %v, want only the outages of topics", all)
 	}
-	if !slices.Equal(r.NotTried, []cell.Untried{want}) {
-		t.Errorf("got %+v, want %+v", r.NotTried, want)
+	earlier.Cells = append(earlier.Cells, result.CellResult{Cell: ofAudit})
+	if all := result.AllowedBy(earlier); all != nil {
+		t.Errorf("a report in which the topic has passed allows %v", all)
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/fencepostmq/fencepost/internal/ended"
 	"github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge"
@@ -34,7 +35,7 @@ func TestAllow(t *testing.T) {
 			for _, o := range c.outcomes {
 				r.Problems = append(r.Problems, judge.Problem{Outcome: o, Breaks: true})
 			}
-			if r.Conclude(result.Excuses{Allowed: []result.Allowance{a}}); r.Breaks != (c.want != "") || r.Breaks && r.Outcome != c.want {
+			if r.Conclude(result.Excuses{Allowed: []ended.Allowance{a}}); r.Breaks != (c.want != "") || r.Breaks && r.Outcome != c.want {
 				t.Errorf("the outcome is %q, and breaks is %v; want %q", r.Outcome, r.Breaks, c.want)
 			}
 		})

@@ -46,6 +46,7 @@ type CellResult struct {
 	bugsOfRuns []Bug                // the bugs of each run
 	notes      []note.Note          // for the result of the sweep
 	untried    []cell.Untried       // the same
+	tooShort   *ended.TooShort      // nil unless its fault has ended before the client's timeout
 	followUps  []string             // the faults that it calls for, see Fault.Follows
 	doubled    []compare.Difference // by the run that delivers all input again
 	sideSinks  []string             // the sinks outside the usual flow that the run has written to
@@ -53,7 +54,7 @@ type CellResult struct {
 
 // Excuses are the reasons why a problem does not break its cell.
 type Excuses struct {
-	Allowed []Allowance
+	Allowed []ended.Allowance
 	Skipped []string // the patterns of the cells that the user leaves out
 	Known   []Bug    // of an earlier report
 }
@@ -67,6 +68,7 @@ func Judge(r *recording.Recording, b *baseline.Baseline, excused Excuses) CellRe
 		Cell: r.Cell, Call: faults.CallOf(&b.Profile, r.Cell), ExitCode: r.ExitCode, Restarts: r.Restarts, Seconds: r.Seconds, Output: r.Output, FirstOutput: r.FirstOutput,
 		Outcome: v.Outcome, Report: v.Report, Note: v.Note, Problems: v.Problems, Events: v.Events, notes: v.Notes, untried: v.Untried, sideSinks: v.SideSinks, compared: v.Compared,
 		followUps: faults.FollowUpsOf(r, b), addedFault: r.AddedFault(), outlasted: r.OutlastedOutage, handedOver: isHandedOver(r), aimed: r.Aimed, hasAdvice: v.HasAdvice,
+		tooShort: v.TooShort,
 	}
 	if r.Cell.Fault == cell.Replay {
 		c.doubled = faults.DoubledIn(r, b)
@@ -76,9 +78,7 @@ func Judge(r *recording.Recording, b *baseline.Baseline, excused Excuses) CellRe
 	if rules.IsLenient {
 		excused.Allowed = allowancesFor(&b.Profile, r.Cell, excused.Allowed)
 	}
-	if ended.IsCombined(r.Cell) {
-		excused.Allowed = allowancesOfCombined(r.Cell, excused)
-	}
+	excused.Allowed = ended.AllowancesOf(r.Cell, excused.Allowed, excused.Skipped)
 	c.conclude(excused)
 	c.bugsOfRuns = c.bugs()
 	return c

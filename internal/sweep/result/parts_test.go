@@ -3,6 +3,7 @@ package result
 import (
 	"testing"
 
+	"github.com/fencepostmq/fencepost/internal/ended"
 	"github.com/fencepostmq/fencepost/internal/sweep/cause"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 )
@@ -30,7 +31,7 @@ func TestCellWithParts(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			r := lossIn(c.cell, "", "ledger")
 			r.conclude(Excuses{
-				Allowed: allowancesFor(&cell.Profile{}, c.cell, []Allowance{{c.allow, cell.Lost}}),
+				Allowed: allowancesFor(&cell.Profile{}, c.cell, []ended.Allowance{{Pattern: c.allow, Outcome: cell.Lost}}),
 				Known:   []Bug{{Outcome: cell.Lost, Sink: "ledger", Class: c.known}},
 			})
 			if r.Breaks != c.breaks {

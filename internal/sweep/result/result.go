@@ -51,7 +51,8 @@ type Result struct {
 	Tried    []string       `json:"tried"` // each a phrase, such as: a rebalance
 	NotTried []cell.Untried `json:"not_tried"`
 	Notes    []note.Note    `json:"notes"`
-	Untested []string       `json:"untested,omitempty"` // the processes, topics, tables, kinds and writes that a pass says nothing about, each a phrase
+	Untested []string       `json:"untested,omitempty"`  // the processes, topics, tables, kinds and writes that a pass says nothing about, each a phrase
+	TestWith string         `json:"test_with,omitempty"` // the command for LongerOutage; the caller of sweep.Run sets it
 	Remedies Remedies       `json:"-"`
 
 	Changes *Changes     `json:"baseline,omitempty"` // since the report of sweep.Options.Earlier
@@ -144,6 +145,7 @@ func (r *Result) SetCoverage(b *baseline.Baseline, plan Plan, topics *TopicUse) 
 
 // Conclude sets what was tried and what was not, and the notes of all runs. Of those about Teardown or SharedKey, one is enough.
 func (r *Result) Conclude(b *baseline.Baseline, left []cell.Untried, forbidden []string) {
+	left = append(left, r.addTooShort()...)
 	left = slices.Concat(kindsNotTried(b), unseen(b), notReached(r.Cells), left, untriedInCells(r.Cells), longerOutage(r.Cells), longDowntime(b))
 	r.Tried, r.NotTried = tried(r.Cells), MergeReasons(WithoutGivenFlags(b.Spec, left))
 	if r.Replayed {

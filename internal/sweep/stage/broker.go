@@ -61,10 +61,7 @@ type Internals struct {
 	// Listeners returns the address of each broker, for each Listen option.
 	Listeners func() [][]string
 	ReadBack  func(topic string, committed bool) *readback.Topic
-	// Aim lets a rule see only some requests.
-	Aim func(rule string, hits func(*wire.Request) bool) error
-	// Reaction returns what has followed the firing of a rule.
-	Reaction func(rule string) (fault.Reaction, error)
+	Faults    *fault.Injector
 	// DisableCompaction lets the brokers in memory keep all records.
 	DisableCompaction func(reason error)
 	// CreateTopic succeeds if the topic exists.
@@ -96,7 +93,7 @@ func internalsOf(b Broker) *Internals {
 		Upstream: s.Backend.IsReal(), Ordered: s.Config.Ordered, Declared: declared, Trace: s.Tracer.(*trace.Trace),
 		Criteria: s.Journal.Criteria, ReadBack: s.Journal.ReadBack, Expired: s.Journal.ExpiredTopics,
 		Attached: s.UsedByTests.Load, Unserved: s.Wire.Unserved, Topics: s.Topics, Listeners: s.Listeners, PartitionOf: s.Client.PartitionOf,
-		DisableCompaction: s.Backend.DisableCompaction, Aim: s.Faults.Aim, Reaction: s.Faults.Reaction,
+		DisableCompaction: s.Backend.DisableCompaction, Faults: s.Faults,
 		Registry: func() (*schema.Registry, bool) { return schemas, s.RegistryURL != "" },
 		CreateTopic: func(name string, partitions int32, configs map[string]string) error {
 			err := s.Backend.CreateTopic(name, partitions, configs)

@@ -159,7 +159,7 @@ func (s *Stage) Arm(at cell.Point, a cell.Action) Trap {
 	}
 	isAimed := at.Of.IsSet() || at.OfSecond || at.SeveralBatches
 	if at.Dependency == "" && (len(s.copies) > 1 || isAimed) {
-		s.Fail(s.Kafka.Aim(at.Rule(a), s.hits(at)))
+		s.Fail(s.Kafka.Faults.Aim(at.Rule(a), s.hits(at)))
 	}
 	all := s.Commands.Variables.dependencies
 	trap, err := all[slices.IndexFunc(all, func(d Dependency) bool { return d.Name() == at.Dependency })].Arm(at, a)

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/ended"
 	"github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/report"
@@ -117,7 +118,7 @@ func TestAllowCoversKinds(t *testing.T) {
 	for pattern, passes := range map[string]bool{"STORE/before/cut/1": true, "kill": true, "@orders-6": true, "STORE/before/cut/1@1": false, "@orders-9": false} {
 		r := sweepDesign(t, withHandlers(table, byField, false, 1, skips), func(o *sweep.Options) {
 			allowance, err := sweep.ParseAllowance(&o.Program, pattern)
-			if o.Only, o.Allow = []string{"STORE/before/cut"}, []result.Allowance{allowance}; err != nil {
+			if o.Only, o.Allow = []string{"STORE/before/cut"}, []ended.Allowance{allowance}; err != nil {
 				t.Fatal(err)
 			}
 		})

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/ended"
 	"github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/result"
@@ -127,7 +128,7 @@ func TestExcusedFromKills(t *testing.T) {
 		t.Fatal(err)
 	}
 	r := sweepDesign(t, plain(design{OnFailure: retriesAside, RetryAfter: 3 * time.Second, Key: true}), func(o *sweep.Options) {
-		o.Only, o.Allow = []string{"STORE/before/cut/1"}, []result.Allowance{allowance}
+		o.Only, o.Allow = []string{"STORE/before/cut/1"}, []ended.Allowance{allowance}
 	})
 	if !r.Passed() || r.Cells[0].Restarts > 0 {
 		t.Error(r)

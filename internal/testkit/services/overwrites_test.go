@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/ended"
 	"github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
@@ -147,7 +148,7 @@ func TestOldNamesOfDamage(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if r := sweepDesign(t, d, func(o *sweep.Options) { o.Only, o.Allow = pattern, []result.Allowance{allowance} }); r.Passed() != c.allows {
+		if r := sweepDesign(t, d, func(o *sweep.Options) { o.Only, o.Allow = pattern, []ended.Allowance{allowance} }); r.Passed() != c.allows {
 			t.Errorf("with %s allowed, want passed=%v:\n%s", c.old, c.allows, r)
 		}
 	}

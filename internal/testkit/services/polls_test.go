@@ -7,9 +7,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/ended"
 	"github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
-	"github.com/fencepostmq/fencepost/internal/sweep/result"
 	"github.com/fencepostmq/fencepost/internal/testkit/simtest"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -164,7 +164,7 @@ func TestPollPlan(t *testing.T) {
 func TestAllowedFailureCoversMidPoll(t *testing.T) {
 	d := plain(design{Sink: toTopic, OnFailure: skipsFailure})
 	for pattern, passes := range map[string]bool{"produce/before/fatal/first": true, "cut": false} {
-		s := sweepDesign(t, d, func(o *sweep.Options) { o.Only, o.Allow = []string{"mid-poll"}, []result.Allowance{{Pattern: pattern}} })
+		s := sweepDesign(t, d, func(o *sweep.Options) { o.Only, o.Allow = []string{"mid-poll"}, []ended.Allowance{{Pattern: pattern}} })
 		if s.Passed() != passes {
 			t.Errorf("--allow %s:\n%s", pattern, s)
 		}

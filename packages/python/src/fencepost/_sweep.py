@@ -19,7 +19,7 @@ from fencepost._records import encode
 FLAGS = {"topics": "topic", "faults": "fault"}
 
 # Keywords whose numbers are seconds.
-DURATIONS = {"timeout", "delay", "wait"}
+DURATIONS = {"timeout", "delay", "outage", "wait"}
 
 
 def sweep(

@@ -8,6 +8,7 @@ import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -209,6 +210,11 @@ public final class Sweep {
   /** Also writes the report to a file: JSON for {@code .json}, JUnit for {@code .xml}, a page for {@code .html}. */
   public Sweep report(Path file) {
     return flags("--report=" + file);
+  }
+
+  /** Sets how long a {@code long-outage} lasts at most, and a crashed leader stays down, for a program that ends. */
+  public Sweep outage(Duration length) {
+    return flags("--outage=" + length.toMillis() + "ms");
   }
 
   /** Runs each cell several times. */

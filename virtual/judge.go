@@ -1,0 +1,80 @@
+package virtual
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/fencepostmq/fencepost/internal/ended"
+	"github.com/fencepostmq/fencepost/internal/text"
+	"github.com/fencepostmq/fencepost/internal/verdict"
+)
+
+// judge describes the outcome of a cell, and reports whether it breaks the cell.
+func (r *result) judge(c ended.Cell, s *settings) (report string, breaks bool) {
+	end := ended.End{
+		Hung: r.hung, Reached: !r.reaction.FiredAt.IsZero(),
+		BeforeProduce: r.reaction.BeforeProduce, SentAgain: r.reaction.SentAgain, Waited: r.returnedAt.Sub(r.reaction.FiredAt),
+	}
+	v := r.verdict
+	if r.err != nil {
+		end.Code = 1
+		v = verdict.AfterFailure(v)
+	}
+	d := ended.Decide(c, end, &v, ended.Rules{Criteria: r.criteria, MayGiveUp: true, HangBreaks: true})
+	lines := []string{fmt.Sprintf("%s: with the fault %q, %s", d.Outcome, c.Rule, r.ending())}
+	if d.Breaks && s.Allows(c, d.Outcome, &v) {
+		d.Breaks = false
+		lines = append(lines, "the options of the sweep allow that")
+	}
+	lines = append(lines, r.explain(c, d, &v)...)
+	if r.reaction.Outlasted != nil {
+		lines = append(lines, r.notTried(ended.NotGivenUp(c, r.reaction.Outlasted), "SweepOutage"))
+	}
+	if short, ok := ended.NotTimedOut(c, end, d.Outcome, r.client()); ok {
+		lines = append(lines, r.notTried(short, "SweepDelay"))
+	}
+	if r.left != nil { // no failure: if sarama's constructor fails, it leaves goroutines and returns nothing to close
+		lines = append(lines, leftBehind+r.left.String())
+	}
+	return strings.Join(lines, "\n"), d.Breaks
+}
+
+func (r *result) client() verdict.Library {
+	return verdict.LibraryOf(r.reaction.Software, r.reaction.Client)
+}
+
+func (r *result) explain(c ended.Cell, d ended.Decision, v *verdict.Report) []string {
+	switch d.Outcome {
+	case ended.Hung: // the verdict would call the records in flight missing
+		return []string{"to do: " + adviceOnHang}
+	case ended.ProgramFailed:
+		return r.explainError(c, d)
+	}
+	lines := []string{strings.TrimSpace(verdict.InGo(*v, r.api).String())}
+	if d.Breaks && ended.IsCombined(c) && ended.IsLoss(d.Outcome, v) {
+		lines = append(lines, fmt.Sprintf(adviceOnKeeping, r.api, ended.AllowKeeping(c, d.Outcome)))
+	}
+	return lines
+}
+
+func (r *result) explainError(c ended.Cell, d ended.Decision) []string {
+	advice := "to do: " + ended.AdviceAfterFailure(c, r.client())
+	switch {
+	case d.Breaks && d.Excuse != "":
+		return []string{advice + "; without " + r.api + ".Strict this error passes, because " + d.Excuse}
+	case d.Breaks:
+		return []string{advice + fmt.Sprintf(adviceOnFailure, r.api, ended.AllowFailure)}
+	case d.Excuse != "":
+		return []string{"the error passes, because " + d.Excuse + "; a record that has failed may be stored once, or not at all"}
+	}
+	return nil
+}
+
+// notTried describes a fault that was too short, and names the option for its length.
+func (r *result) notTried(s ended.TooShort, option string) string {
+	line := fmt.Sprintf("not tried: %s: %s", s.What, s.Why)
+	if s.Needs > 0 {
+		line += fmt.Sprintf(" (use %s.%s(%s))", r.api, option, text.GoDuration(s.Needs))
+	}
+	return line
+}
