@@ -18,7 +18,7 @@ func TestErrorBeforeFirstRecord(t *testing.T) {
 		code int
 		text string
 	}{"--strict=false": {0, "allowed 1 fault made the program exit"}, "--strict": {1, "Bug 1: the program gave up"}} {
-		code, p := commandtest.Run(t, slices.Concat([]string{"sweep", "--only", "init_producer_id/before/disconnect", flag}, service(t, "once", ""))...)
+		code, p := commandtest.Run(t, slices.Concat([]string{"sweep", "--only", "init_producer_id/before/disconnect", flag}, service(t, "one-record", ""))...)
 		out := strings.Join(strings.Fields(p.Stdout.String()), " ")
 		if code != want.code || !strings.Contains(out, want.text) {
 			t.Errorf("%s: exit code %d, want %d with %q:\n%s", flag, code, want.code, want.text, out)
