@@ -39,18 +39,22 @@ func (h httpService) Start(started server.Broker) (stop func(context.Context), e
 	b, s := started.(*Broker), server.Of(started)
 	s.HTTPAddr = listener.ReachableAddr(l.Addr())
 	schemas, _ := s.Schemas.(*schema.Registry)
-	tests := &testSeries{server: s}
+	tests := &testSeries{server: s, suite: newSuite(s)}
 	api := web.New(web.Options{
 		Journal: s.Journal, Faults: s.Faults, Seed: b.Seed(), Version: Version(), KafkaAddrs: s.Host.Addrs(), Log: s.Config.Log,
 		OnReset: b.Reset, OnScenario: tests.startScenario, Cluster: b, Finish: b.Finish, Connections: b.Connections, Rebalance: b.Rebalance,
 		HasPassword: passwordCheck(s.Config), SetUser: b.SetUser, RemoveUser: b.RemoveUser,
 		Advertise: b.Advertise, Producers: s.Backend.Producers, Groups: b.Groups, Clients: b, Logs: b, Write: s.Write,
-		Schemas: schemas, RegistryURL: s.RegistryURL,
+		Schemas: schemas, RegistryURL: s.RegistryURL, Suite: tests.suite,
 		Command: func() []string { return commandLine(s) },
 		Topics:  func() []web.Topic { return listTopics(s) },
 	})
 	s.Wire.Observe = api.Observe
-	return serve(api, l, s.Config.Log), nil
+	stopServing := serve(api, l, s.Config.Log)
+	return func(ctx context.Context) {
+		stopServing(ctx)
+		tests.suite.logWarnings()
+	}, nil
 }
 
 // listTopics returns all topics except internal ones.

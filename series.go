@@ -19,6 +19,7 @@ import (
 // A testSeries is what a broker remembers of the tests that use it one after the other.
 type testSeries struct {
 	server *server.Server
+	suite  *suite
 
 	mu         sync.Mutex
 	topics     broker.SharedTopics
@@ -27,7 +28,8 @@ type testSeries struct {
 
 // startScenario gives the next test a fresh state, see broker.Broker.Reset. There are only the topics and fault rules of the scenario
 // file, and with when also the shared topics. Other options that the file does not set are as at the start of the broker.
-func (ts *testSeries) startScenario(ctx context.Context, when string, text []byte) error {
+func (ts *testSeries) startScenario(ctx context.Context, step web.ScenarioStep, text []byte) error {
+	when := step.When
 	memory, err := ts.server.Backend.Memory("a scenario would delete the topics, which")
 	if err != nil {
 		return fmt.Errorf("%w; reset the events instead", err)
@@ -82,7 +84,7 @@ func (ts *testSeries) startScenario(ctx context.Context, when string, text []byt
 	for topic, records := range c.Expected {
 		ts.server.Journal.Expect(topic, records)
 	}
-	return ts.server.AddRules(c.Rules)
+	return ts.server.AddRules(ts.suite.beginTest(step, &c, memory.Layout()))
 }
 
 // nextTopics returns the topics that the broker has after the reset, given those of the scenario and those that it has now.
@@ -141,6 +143,7 @@ func (ts *testSeries) startInSweep(ctx context.Context, memory *broker.Broker, w
 func (ts *testSeries) endTest(ctx context.Context) {
 	resume := ts.server.Faults.SuspendDelays()
 	defer resume()
+	ts.suite.recordRules()
 	ts.server.Faults.Clear()
 	for _, id := range ts.server.Backend.Nodes() {
 		ts.server.Host.StartBroker(int(id)) //nolint:errcheck // most are running

@@ -137,7 +137,7 @@ func newTranscript(t *testing.T) *transcript {
 	cache := filepath.Join(root, ".cache")
 	s := &transcript{dir: t.TempDir(), files: map[string]string{}, env: append(os.Environ(),
 		"PATH="+strings.Join([]string{bin, cache + "/examples/python/bin", os.Getenv("PATH")}, string(os.PathListSeparator)),
-		"MAVEN_OPTS=-Dmaven.repo.local="+cache+"/examples/m2",
+		"MAVEN_OPTS=-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Dmaven.repo.local="+cache+"/examples/m2",
 		"NODE_PATH="+cache+"/examples/node/node_modules",
 		"FENCEPOST_BINARY="+bin+"/fencepost",
 		"PYTHONDONTWRITEBYTECODE=1", "NO_COLOR=1", "CI=true",

@@ -30,6 +30,7 @@ type Server struct {
 	Host      *listener.Host
 	Wire      *wire.Server
 	Journal   *journal.Journal
+	Usage     Usage
 	Positions *admin.Positions
 	Counter   *ended.Counter
 	Tracer    Tracer // or nil
@@ -73,7 +74,7 @@ func New(c *Config) (_ *Server, err error) {
 		s.Counter.Enable()
 	}
 	s.Positions = admin.NewPositions(s.Counter)
-	handler = fetchsession.New(s.Positions, s.Backend.TopicName)
+	handler = fetchsession.New(s.Usage.observe(s.Positions), s.Backend.TopicName)
 	if c.SASL {
 		handler = wire.RequireSASL(handler)
 	}

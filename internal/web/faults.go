@@ -54,6 +54,9 @@ func (s *Server) addFault(w http.ResponseWriter, r *http.Request) error {
 	}
 	rule, err := fault.Parse(text)
 	if err == nil {
+		if s.o.Suite != nil {
+			s.o.Suite.BeforeOwnRule(rule)
+		}
 		rule, err = s.o.Faults.Add(rule)
 	}
 	if err != nil {

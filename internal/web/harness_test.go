@@ -89,7 +89,7 @@ func newHarnessWith(t testing.TB, o journal.Options) *harness {
 	h.server = New(Options{
 		Journal: h.journal, Faults: h.faults, Cluster: &testCluster{Broker: b, down: map[int]bool{}}, Seed: testSeed, Version: "v1.2.3", KafkaAddrs: []string{"127.0.0.1:9092"},
 		OnReset: func() { h.faults.Reset(); h.journal.Reset() },
-		OnScenario: func(_ context.Context, _ string, text []byte) error {
+		OnScenario: func(_ context.Context, _ ScenarioStep, text []byte) error {
 			return fmt.Errorf("a scenario of %d bytes", len(text))
 		},
 		Connections: func() (open, opened int64) { return 3, 7 }, Rebalance: b.Rebalance,

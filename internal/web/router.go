@@ -24,7 +24,7 @@ func (s *Server) routes() []route {
 	return []route{
 		{"GET", "/", nil, asset("index.html")},
 		{"GET", "/page/{file}", nil, pageFile},
-		{"GET", "/verdict", []string{"topic", "wait", "final", "expect", "ignore", "ordered", "strict", "records", "findings"}, s.verdict},
+		{"GET", "/verdict", []string{"topic", "wait", "final", "test", "expect", "ignore", "ordered", "strict", "records", "findings"}, s.verdict},
 		{"GET", "/events", []string{"since", "follow", "limit", "topic", "client", "faults-only"}, s.events},
 		{"GET", "/faults", nil, s.listFaults},
 		{"POST", "/faults", nil, s.addFault},
@@ -56,7 +56,8 @@ func (s *Server) routes() []route {
 		{"POST", "/topics/{topic}/expire-producers", nil, s.expireProducers},
 		{"GET", "/records/{topic}", []string{"committed", "partition", "offset", "limit", "contains", "decode"}, s.records},
 		{"POST", "/records/{topic}", nil, s.writeRecords},
-		{"POST", "/scenario", []string{"when"}, s.startScenario},
+		{"POST", "/scenario", []string{"when", "scope"}, s.startScenario},
+		{"GET", "/warnings", nil, s.warnings},
 		{"POST", "/reset", nil, s.reset},
 		{"GET", "/metrics", nil, s.metrics.serve},
 		{"GET", "/command", nil, s.command},

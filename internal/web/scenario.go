@@ -16,11 +16,24 @@ const (
 	InSweep    = "in-sweep"
 )
 
+// Values of the parameter scope of POST /scenario, which says where the scenario was declared.
+const (
+	TestScope  = "test"
+	ClassScope = "class" // or a module
+)
+
+// A ScenarioStep has the parameters of POST /scenario. Each may be "".
+type ScenarioStep struct{ When, Scope string }
+
 // startScenario gives the next test a fresh state.
 func (s *Server) startScenario(w http.ResponseWriter, r *http.Request) error {
 	when, known := r.URL.Query().Get("when"), []string{BeforeTest, AfterTest, AfterSuite, InSweep}
 	if r.URL.Query().Has("when") && !slices.Contains(known, when) {
 		return badRequest(fmt.Sprintf("invalid when %q", when), "one of "+shortList(known), text.Suggest(when, known))
+	}
+	scope, scopes := r.URL.Query().Get("scope"), []string{TestScope, ClassScope}
+	if r.URL.Query().Has("scope") && !slices.Contains(scopes, scope) {
+		return badRequest(fmt.Sprintf("invalid scope %q", scope), "one of "+shortList(scopes), text.Suggest(scope, scopes))
 	}
 	body, err := readBody(w, r)
 	if err != nil {
@@ -29,7 +42,7 @@ func (s *Server) startScenario(w http.ResponseWriter, r *http.Request) error {
 	if len(body) > 0 && (when == AfterTest || when == AfterSuite) {
 		return badRequest("unexpected body with when="+when, "none, because no test begins", "")
 	}
-	if err := s.o.OnScenario(r.Context(), when, body); err != nil {
+	if err := s.o.OnScenario(r.Context(), ScenarioStep{When: when, Scope: scope}, body); err != nil {
 		return badRequest(err.Error(), "", "")
 	}
 	w.WriteHeader(http.StatusNoContent)

@@ -63,21 +63,22 @@ type Options struct {
 	Logs        Logs
 	Seed        uint64
 	Version     string
-	KafkaAddrs  []string                                    // HOST:PORT
-	Command     func() []string                             // returns the words of the command that repeats the run
-	OnReset     func()                                      // resets events and counters
-	OnScenario  func(context.Context, string, []byte) error // serves POST /scenario, with its parameter when and its body
-	Finish      func(context.Context)                       // waits for the last requests of clients that have ended; may be nil
-	Connections func() (open, opened int64)                 // of Kafka clients; may be nil
-	Rebalance   func(group string) error                    // fails if the consumer group has no members
-	Advertise   func(address string) error                  // changes the address that Kafka clients get
-	HasPassword func(user, password string) bool            // nil if clients need not authenticate
-	SetUser     func(name, password string)                 // changes the password of a Kafka user
+	KafkaAddrs  []string                                          // HOST:PORT
+	Command     func() []string                                   // returns the words of the command that repeats the run
+	OnReset     func()                                            // resets events and counters
+	OnScenario  func(context.Context, ScenarioStep, []byte) error // serves POST /scenario, with its parameters and its body
+	Finish      func(context.Context)                             // waits for the last requests of clients that have ended; may be nil
+	Connections func() (open, opened int64)                       // of Kafka clients; may be nil
+	Rebalance   func(group string) error                          // fails if the consumer group has no members
+	Advertise   func(address string) error                        // changes the address that Kafka clients get
+	HasPassword func(user, password string) bool                  // nil if clients need not authenticate
+	SetUser     func(name, password string)                       // changes the password of a Kafka user
 	RemoveUser  func(name string) error
 	Topics      func() []Topic
 	Groups      func(context.Context) ([]Group, error)
 	Producers   func(topic string, partition int32) ([]producer.Memory, bool) // false if there is no such partition
 	Write       func(ctx context.Context, topic string, records []readback.Record) ([]readback.Record, error)
+	Suite       Suite            // may be nil
 	Schemas     *schema.Registry // may be nil
 	RegistryURL string           // may be ""
 	Log         *zap.Logger      // may be nil

@@ -152,7 +152,7 @@ func TestShutdown(t *testing.T) {
 func TestScenario(t *testing.T) {
 	h := newHarness(t)
 	wantError(t, h.do(httpCall{method: "POST", path: "/scenario", body: "topics: [orders]"}), 400, Error{Message: "a scenario of 16 bytes"})
-	h.server.o.OnScenario = func(context.Context, string, []byte) error { return nil }
+	h.server.o.OnScenario = func(context.Context, ScenarioStep, []byte) error { return nil }
 	if w := h.do(httpCall{method: "POST", path: "/scenario"}); w.Code != 204 {
 		t.Errorf("got status %d: %s", w.Code, w.Body)
 	}

@@ -23,6 +23,8 @@ type Verdict struct {
 	OK      bool   `json:"ok"`
 	Unfired []Rule `json:"unfired"`
 	Text    string `json:"text"` // all of it, for people
+
+	Warnings []string `json:"warnings,omitempty"` // about a test that has passed
 }
 
 // NewVerdict returns the verdict with the rules that never fired.
@@ -37,15 +39,15 @@ func NewVerdict(r verdict.Report, unfired []fault.Status) Verdict {
 
 // finalVerdict returns the verdict after all clients have ended. It is not OK if nothing is stored,
 // unless the number of records was expected.
-func (s *Server) finalVerdict(r verdict.Report) Verdict {
-	v := NewVerdict(r, s.o.Faults.Unfired())
+func finalVerdict(r verdict.Report, unfired []fault.Status) Verdict {
+	v := NewVerdict(r, unfired)
 	if verdict.OnlyConsumed(&r) {
 		return v
 	}
 	if len(r.Topics) == 0 && len(r.Ignored) > 0 {
 		v.OK = false
 		v.Text += verdict.AllIgnored + "\n"
-	} else if !r.Produced() && !slices.ContainsFunc(r.Topics, func(t verdict.Topic) bool { return t.Expected != nil }) {
+	} else if lacksRecords(&r) {
 		v.OK = false
 		v.Text += "do the clients use this broker?\n"
 	} else if v.OK && !r.Stored() {
@@ -53,6 +55,17 @@ func (s *Server) finalVerdict(r verdict.Report) Verdict {
 		v.Text += verdict.NothingStored + "\n"
 	}
 	return v
+}
+
+// lacksRecords reports whether no record was produced or consumed, and no number of records was expected.
+func lacksRecords(r *verdict.Report) bool {
+	if r.Produced() || verdict.OnlyConsumed(r) {
+		return false
+	}
+	if len(r.Topics) == 0 {
+		return len(r.Ignored) == 0
+	}
+	return !slices.ContainsFunc(r.Topics, func(t verdict.Topic) bool { return t.Expected != nil })
 }
 
 // verdict returns the verdict on all topics or on some, as JSON or as text.
@@ -67,14 +80,20 @@ func (s *Server) verdict(w http.ResponseWriter, r *http.Request) error {
 			return badRequest(fmt.Sprintf("invalid findings %q", text), "a number from 0 on", "")
 		}
 	}
+	isTest, err := parseBool(r.URL.Query(), "test")
+	if err != nil {
+		return err
+	}
 	extendDeadline(w, q.Wait)
 	report, err := s.computeVerdict(r.Context(), q)
 	if err != nil {
 		return err
 	}
 	v := NewVerdict(report, nil)
-	if q.Final {
-		v = s.finalVerdict(report)
+	if q.Final && isTest && s.o.Suite != nil {
+		v = s.testVerdict(report, q.Strict)
+	} else if q.Final {
+		v = finalVerdict(report, s.o.Faults.Unfired())
 	}
 	for i := range v.Topics {
 		all := &v.Topics[i].Findings

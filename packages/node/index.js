@@ -43,6 +43,9 @@ function hint(broker, wait, limited) {
   return shortened ? `the timeout of the test left ${limited} to wait, instead of ${wait}` : ''
 }
 
+// The key of a method that is only for this module.
+const resetAt = Symbol('resetAt')
+
 class Fencepost {
   #process // undefined under a sweep
   #ended
@@ -86,7 +89,11 @@ class Fencepost {
   }
 
   async reset(scenario = {}) {
-    await this.request('POST', this.#process ? '/scenario' : '/scenario?when=in-sweep', JSON.stringify(scenario))
+    await this[resetAt]('/scenario', scenario)
+  }
+
+  async [resetAt](path, scenario) {
+    await this.request('POST', this.#process ? path : '/scenario?when=in-sweep', JSON.stringify(scenario))
     this.checkFailed = false
     unchecked[scenario.expect === 'nothing' ? 'add' : 'delete'](this)
   }
@@ -94,11 +101,12 @@ class Fencepost {
   async check({ wait = '5s' } = {}) {
     if (!this.#process) return // the sweep judges the run
     const limited = limit(this, wait)
-    const verdict = await this.request('GET', `/verdict?wait=${limited}&final=true`)
+    const verdict = await this.request('GET', `/verdict?wait=${limited}&final=true&test=true`)
     if (!verdict.ok) {
       this.checkFailed = true
       throw new Error(verdict.text + hint(this, wait, limited))
     }
+    for (const warning of verdict.warnings ?? []) console.warn(`fencepost: ${warning}`)
     for (const { topic, doubts } of verdict.topics) {
       for (const doubt of doubts) console.warn(`fencepost: ${topic}: ${doubt.text}; decided by ${doubt.decided_by}`)
     }
@@ -215,7 +223,7 @@ function withFencepost({ flags, ...scenario }, test) {
     const broker = found < 0 ? await Fencepost.start({ brokers, seed, registry, flags: allFlags }) : idle.splice(found, 1)[0].broker
     deadlines.set(broker, until)
     try {
-      await broker.reset(scenario)
+      await broker[resetAt]('/scenario?scope=test', scenario)
       await test(broker, ...context)
       if (!broker.checkFailed && !unchecked.has(broker)) await broker.check()
     } finally {

@@ -48,6 +48,12 @@ paths:
             All clients have ended, so records that are still pending after the wait are findings.
             Without a wait, the broker first handles the last requests of these clients.
           schema: {type: boolean, default: false}
+        - name: test
+          in: query
+          description: |
+            With final=true, judge one test of a suite. A rule of the flags need not fire, nor a rule with scope=class that saw no request
+            of its kind. A test that has used the broker without writing may pass with a warning; see `fencepost docs in-tests`.
+          schema: {type: boolean, default: false}
         - name: expect
           in: query
           description: With at-least-once, duplicates are reported and do not fail. The default is that of the broker or its scenario.
@@ -592,6 +598,12 @@ paths:
             `after-test` empties all topics, and `after-suite` also deletes those of the tests; both take no body. `in-sweep` is
             `before-test` for the broker of a sweep, whose fault rules, options and events stay.
           schema: {type: string, enum: [before-test, after-test, after-suite, in-sweep]}
+        - name: scope
+          in: query
+          description: |
+            Whether the scenario was declared for one `test`, or for a `class` or module. With either, a scenario without fault rules
+            gets those of the flags, until POST /faults adds a rule. It has no effect under a sweep.
+          schema: {type: string, enum: [test, class]}
       requestBody:
         description: The Content-Type does not matter.
         content:
@@ -606,6 +618,16 @@ paths:
           description: The scenario is invalid. If only a topic is, a part of the scenario may be set up.
           content: {application/json: {schema: {$ref: "#/components/schemas/Error"}, examples: {misspelled: {value: {error: 'unknown key "topcs": want seed, brokers, topics, faults, expect, ignore, identity, broker-config, group-config, strict, unknown-producer, kafka-version, partitioner or sweep; did you mean "topics"?'}}}}}
         "413": {$ref: "#/components/responses/TooLarge"}
+  /warnings:
+    get:
+      summary: The warnings about all tests so far
+      description: |
+        Names the rules of the flags or of a class that have fired in no test, and the flags that a scenario with a scope has undone.
+        If nobody asks after the last test, the broker logs them at its end.
+      responses:
+        "200":
+          description: The warnings, for people.
+          content: {application/json: {schema: {type: array, items: {type: string}}, examples: {none: {value: []}}}}
   /reset:
     post:
       summary: Delete all events and counters
@@ -900,6 +922,7 @@ components:
           description: |
             Whether the state is exactly_once or at_least_once. With final=true also whether every fault rule fired, and whether anything
             was produced, unless the number of records was expected.
+        warnings: {type: array, description: "With test=true, the warnings about a test that has passed.", items: {type: string}}
         unfired: {type: array, description: "With final=true, the fault rules that never fired.", items: {$ref: "#/components/schemas/Rule"}}
         text: {type: string, description: "All of this as the command prints it, for people."}
         seed: {type: integer, minimum: 0, description: The seed of the fault rules.}

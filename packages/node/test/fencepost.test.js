@@ -1,4 +1,4 @@
-const { spawn } = require('node:child_process')
+const { spawn, spawnSync } = require('node:child_process')
 const { once } = require('node:events')
 const { readFileSync } = require('node:fs')
 const { test } = require('node:test')
@@ -34,6 +34,25 @@ test('a rule that never fired', () => assert.rejects(
   withFencepost({ topics: ['orders'], faults: ['disconnect after fetch'] }, produce)(),
   /fault "disconnect after fetch" never fired/,
 ))
+
+test('a rule of the flags', async (t) => {
+  const options = { flags: [`--fault=${lostAcks.faults[0]}`] }
+  const warn = t.mock.method(console, 'warn', () => {})
+  await withFencepost(options, async (kafka) => {
+    const admin = new Kafka({ brokers: kafka.brokers }).admin()
+    await admin.connect()
+    await admin.listTopics()
+    await admin.disconnect()
+  })()
+  assert.match(warn.mock.calls[0].arguments[0], /wrote no record/)
+  await assert.rejects(withFencepost(options, (kafka) => produce(kafka, { idempotent: false }))(), /duplicated/)
+})
+
+test('flags without effect', () => {
+  const program = "require('.').withFencepost({ expect: 'nothing', flags: ['--topic=audit:3', '--fault=drop after fetch'] }, () => {})()"
+  const { stderr } = spawnSync(process.execPath, ['-e', program], { cwd: `${__dirname}/..`, encoding: 'utf8' })
+  assert.match(stderr, /undoes --topic audit.*never fired/s)
+})
 
 test('an invalid rule', () => assert.rejects(
   withFencepost({ faults: ['disconect after produce'] }, () => assert.fail('the test must not run'))(),

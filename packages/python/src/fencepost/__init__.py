@@ -7,6 +7,7 @@ import http.client
 import json
 import os
 import subprocess
+import sys
 import warnings
 from collections.abc import Iterable, Iterator, Mapping
 from pathlib import Path
@@ -25,7 +26,7 @@ class FencepostError(Exception):
 
 
 class FencepostWarning(UserWarning):
-    """The verdict has passed and has a doubt, or a sweep has passed and has a note."""
+    """The verdict has passed and has a doubt or a warning, or a sweep has passed and has a note."""
 
 
 @contextlib.contextmanager
@@ -36,7 +37,7 @@ def run(*faults: str, flags: Iterable[str] = (), **scenario: Any) -> Iterator[Fe
     such as topics=["orders:3"].
     """
     with contextlib.closing(Fencepost(*_start_arguments(flags, scenario))) as broker:
-        broker.reset(*faults, **scenario)
+        broker._reset("/scenario?scope=test", faults, scenario)
         yield broker
         broker._check_at_end()
 
@@ -85,15 +86,18 @@ class Fencepost:
         assert self._process.stdout
         ready = json.loads(self._process.stdout.readline() or '{"error": "fencepost ended before it was ready"}')
         if "error" in ready:
-            self.close()
+            self._stop()
             raise FencepostError(ready["error"])
         self.bootstrap_servers, self.http, self.ca_file = ready["bootstrap_servers"], ready["http"], ready.get("ca_file")
         self.registry_url = ready.get("registry")
 
     def reset(self, *faults: str, **scenario: Any) -> None:
         """Deletes all records and fault rules, and sets up new ones. The arguments are those of run() without flags."""
+        self._reset("/scenario", faults, scenario)
+
+    def _reset(self, path: str, faults: tuple[str, ...], scenario: dict[str, Any]) -> None:
         keys = {key.replace("_", "-"): value for key, value in scenario.items()}
-        self.request("POST", "/scenario?when=in-sweep" if self._in_sweep else "/scenario", json.dumps({**keys, "faults": faults}))
+        self.request("POST", "/scenario?when=in-sweep" if self._in_sweep else path, json.dumps({**keys, "faults": faults}))
         self.check_failed, self._expects_nothing = False, keys.get("expect") == "nothing"
 
     def check(self, wait: float = 5) -> None:
@@ -105,10 +109,12 @@ class Fencepost:
         __tracebackhide__ = True
         if self._in_sweep:
             return
-        verdict = self.request("GET", f"/verdict?wait={wait}s&final=true")
+        verdict = self.request("GET", f"/verdict?wait={wait}s&final=true&test=true")
         if not verdict["ok"]:
             self.check_failed = True
             raise AssertionError(verdict["text"])
+        for warning in verdict.get("warnings", ()):
+            warnings.warn(warning, FencepostWarning, stacklevel=2)
         for topic in verdict["topics"]:
             for doubt in topic["doubts"]:
                 warnings.warn(f"{topic['topic']}: {doubt['text']}; decided by {doubt['decided_by']}", FencepostWarning, stacklevel=2)
@@ -206,6 +212,17 @@ class Fencepost:
         """Ends the broker."""
         if self._in_sweep:
             return
+        texts: list[str] = []
+        with contextlib.suppress(FencepostError):  # the test may have ended the broker
+            texts = [] if self.has_ended() else self.request("GET", "/warnings", timeout=5)
+        self._stop()
+        for text in texts:
+            try:
+                warnings.warn(text, FencepostWarning, stacklevel=2)
+            except FencepostWarning:  # with -W error it would fail whichever test is the last
+                print(f"fencepost: {text}", file=sys.stderr)
+
+    def _stop(self) -> None:
         if os.name != "nt":
             self._process.terminate()  # a forked child may keep standard input open
         self._process.communicate()  # closes standard input

@@ -33,13 +33,14 @@ def _fencepost_brokers() -> Iterator[dict[Any, Fencepost]]:
 def fencepost(request: pytest.FixtureRequest, _fencepost_brokers: dict[Any, Fencepost]) -> Fencepost:
     """A Kafka broker that has only the topics and fault rules of the marker fencepost."""
     marker = request.node.get_closest_marker("fencepost") or pytest.mark.fencepost().mark
+    scope = "test" if marker in request.node.own_markers else "class"
     scenario = dict(marker.kwargs)
     fixed = _start_arguments(scenario.pop("flags", ()), scenario)
     try:
         if fixed not in _fencepost_brokers or _fencepost_brokers[fixed].has_ended():
             _fencepost_brokers[fixed] = Fencepost(*fixed)
         broker = _fencepost_brokers[fixed]
-        broker.reset(*marker.args, **scenario)
+        broker._reset(f"/scenario?scope={scope}", marker.args, scenario)
     except FencepostError as e:
         raise pytest.fail.Exception(str(e), pytrace=False) from None
     request.node.stash[BROKER] = broker
@@ -62,7 +63,7 @@ def pytest_runtest_call(item: pytest.Item) -> Generator[None, Any, Any]:
         broker = item.stash.get(BROKER, None)
         if broker and not broker.check_failed and not broker._in_sweep:
             try:
-                report = broker.request("GET", "/verdict?final=true")["text"]
+                report = broker.request("GET", "/verdict?final=true&test=true")["text"]
             except FencepostError as e:
                 report = str(e)
             item.add_report_section("call", "fencepost", report)

@@ -128,8 +128,12 @@ public final class Fencepost implements BeforeEachCallback, AfterEachCallback, A
 
   /** Deletes all records and fault rules, and sets up those of a scenario file, in YAML or JSON. */
   public void reset(String scenario) {
+    reset(used ? "/scenario?when=before-test" : "/scenario", scenario);
+  }
+
+  private void reset(String path, String scenario) {
     unchecked = false;
-    request("POST", process == null ? "/scenario?when=in-sweep" : used ? "/scenario?when=before-test" : "/scenario", scenario);
+    request("POST", process == null ? "/scenario?when=in-sweep" : path, scenario);
     unchecked = true;
   }
 
@@ -148,11 +152,12 @@ public final class Fencepost implements BeforeEachCallback, AfterEachCallback, A
     if (process == null) {
       return doubts;
     }
-    Map<?, ?> verdict = Json.object(request("GET", "/verdict?final=true&wait=" + wait));
+    Map<?, ?> verdict = Json.object(request("GET", "/verdict?final=true&test=true&wait=" + wait));
     if (!Boolean.TRUE.equals(verdict.get("ok"))) {
       unchecked = false;
       throw new AssertionError(verdict.get("text"));
     }
+    Warnings.log(verdict.get("warnings"));
     for (Map<?, ?> topic : Json.objects(verdict.get("topics"))) {
       for (Map<?, ?> doubt : Json.objects(topic.get("doubts"))) {
         String text = topic.get("topic") + ": " + doubt.get("text") + "; decided by " + doubt.get("decided_by");
@@ -320,7 +325,11 @@ public final class Fencepost implements BeforeEachCallback, AfterEachCallback, A
     test.lock();
     used = true;
     Scenario scenario = scenario(context).orElse(null);
-    reset(scenario == null ? "{}" : yaml(scenario));
+    if (process != null) {
+      Warnings.logAfterAllTests(this, context);
+    }
+    String scope = AnnotationSupport.isAnnotated(context.getTestMethod(), Scenario.class) ? "test" : "class";
+    reset("/scenario?when=before-test&scope=" + scope, scenario == null ? "{}" : yaml(scenario));
   }
 
   @Override

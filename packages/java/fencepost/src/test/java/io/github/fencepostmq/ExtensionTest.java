@@ -9,7 +9,10 @@ import static org.junit.platform.engine.discovery.DiscoverySelectors.selectClass
 
 import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
+import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.logging.Logger;
+import org.apache.kafka.clients.admin.Admin;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.Test;
@@ -128,6 +131,53 @@ class ExtensionTest {
     @Scenario(faults = "disconnect after fetch")
     void test(Fencepost kafka) throws Exception {
       Orders.place(kafka, true);
+    }
+  }
+
+  @Test
+  void ruleOfTheFlags() {
+    var logged = new StringBuffer();
+    Logger logger = Logger.getLogger(Fencepost.class.getName());
+    logger.setFilter(entry -> {
+      logged.append(entry.getMessage());
+      return false;
+    });
+    try {
+      assertContains("duplicated", failure(RuleOfTheFlags.class));
+    } finally {
+      logger.setFilter(null);
+    }
+    assertTrue(logged.toString().contains("\"drop after fetch\" never fired"), logged.toString());
+  }
+
+  static class RuleOfTheFlags {
+    @RegisterExtension static Fencepost kafka = new Fencepost("--fault=" + LOSE_EVERY_ACK, "--fault=drop after fetch");
+
+    @Test
+    void test() throws Exception {
+      Orders.place(kafka, false);
+    }
+  }
+
+  @Test
+  void onlyItsOwnRuleFailsAQuietTest() {
+    assertContains("\"drop after produce\" never fired", failure(Quiet.class));
+  }
+
+  @ExtendWith(Fencepost.class)
+  @Scenario(faults = LOSE_EVERY_ACK)
+  static class Quiet {
+    @Test
+    void listsTopics(Fencepost kafka) throws Exception {
+      try (var admin = Admin.create(Map.<String, Object>of("bootstrap.servers", kafka.bootstrapServers()))) {
+        admin.listTopics().names().get();
+      }
+    }
+
+    @Test
+    @Scenario(faults = "drop after produce")
+    void ownRule(Fencepost kafka) throws Exception {
+      listsTopics(kafka);
     }
   }
 

@@ -1,0 +1,116 @@
+package api
+
+import (
+	"encoding/json"
+	"io"
+	"net/http"
+	"strings"
+	"testing"
+
+	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/internal/web"
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+const suiteRule = "error REQUEST_TIMED_OUT after produce attempt=1 times=all"
+
+// playSuite takes steps, each an action of a client or the path and body of a POST. It returns the response to a last GET.
+func playSuite(t *testing.T, options []fencepost.Option, steps []string, get string) []byte {
+	t.Helper()
+	b, err := fencepost.Run(append(options, fencepost.HTTP("127.0.0.1:0"))...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer b.Close()
+	for _, step := range steps {
+		if path, body, _ := strings.Cut(step, " "); path[0] == '/' {
+			call(t, b, "POST", path, body)
+		} else if err := actInSuite(t, b, step); err != nil {
+			t.Fatal(err)
+		}
+	}
+	response, err := http.Get("http://" + b.HTTPAddr() + get)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer response.Body.Close()
+	body, err := io.ReadAll(response.Body)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return body
+}
+
+func actInSuite(t *testing.T, b *fencepost.Broker, action string) error {
+	client, err := kgo.NewClient(kgo.SeedBrokers(b.Bootstrap()), kgo.AllowAutoTopicCreation(), kgo.DisableClientMetrics())
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+	switch action {
+	case "produce":
+		return client.ProduceSync(t.Context(), &kgo.Record{Topic: "orders"}).FirstErr()
+	case "producer-id":
+		_, _, err := client.ProducerID(t.Context())
+		return err
+	}
+	return client.Ping(t.Context())
+}
+
+func TestSuiteVerdict(t *testing.T) {
+	const test, class = "/scenario?scope=test ", "/scenario?scope=class "
+	const quiet, wayOut, unfired = "wrote no record", "records: 0", "never fired"
+	for name, c := range map[string]struct {
+		steps []string
+		ok    bool
+		want  string
+	}{
+		"no scenario":                {[]string{"ping"}, true, quiet},
+		"rule of the flags":          {[]string{test, "ping"}, true, quiet},
+		"rule of a class":            {[]string{class + "faults: [drop after produce]", "ping"}, true, quiet},
+		"rule of a class misses":     {[]string{class + "faults: [delay 1ms after produce topic=x]", "produce"}, false, unfired},
+		"own rule":                   {[]string{test + "faults: [" + suiteRule + "]", "ping"}, false, unfired},
+		"own rule has fired":         {[]string{test + "faults: [delay 1ms after api_versions]", "ping"}, false, wayOut},
+		"added rule":                 {[]string{test, "/faults " + suiteRule, "ping"}, false, unfired},
+		"added rule fires":           {[]string{test, "/faults delay 1ms after produce attempt=1", "produce"}, true, "exactly once"},
+		"own count":                  {[]string{test + "topics: [{name: orders, records: 1}]", "ping"}, false, "orders"},
+		"strict":                     {[]string{test + "strict: true", "ping"}, false, wayOut},
+		"producer id":                {[]string{test, "producer-id"}, false, wayOut},
+		"producer id of a past test": {[]string{test, "producer-id", test, "ping"}, true, quiet},
+		"client of a past test":      {[]string{test, "ping", test}, false, wayOut},
+		"start of an application":    {[]string{"ping", "/scenario?scope=test&when=before-test"}, true, quiet},
+	} {
+		t.Run(name, func(t *testing.T) {
+			body := playSuite(t, []fencepost.Option{fencepost.Fault(suiteRule)}, c.steps, "/verdict?final=true&test=true")
+			var v web.Verdict
+			if err := json.Unmarshal(body, &v); err != nil || v.OK != c.ok || !strings.Contains(string(body), c.want) {
+				t.Errorf("got %s (%v), want ok %v and %q", body, err, c.ok, c.want)
+			}
+		})
+	}
+}
+
+func TestSuiteWarnings(t *testing.T) {
+	const test, none = "/scenario?scope=test ", "[]"
+	rule, topic := fencepost.Fault("delay 1ms after produce"), fencepost.Topic("orders", 3)
+	for name, c := range map[string]struct {
+		flag  fencepost.Option
+		steps []string
+		want  string
+	}{
+		"rule fires in one test":   {rule, []string{test, test, "produce", test}, none},
+		"rule fires in none":       {rule, []string{test, "ping"}, "never fired"},
+		"tests have other rules":   {rule, []string{test + "faults: [drop after fetch]", "produce"}, "never fired"},
+		"scenario without a scope": {rule, []string{"/scenario", "produce"}, "never fired"},
+		"topic is deleted":         {topic, []string{test}, "--topic orders"},
+		"topic is changed":         {topic, []string{test + "topics: [orders]"}, "--topic orders"},
+		"topic stays":              {topic, []string{"/scenario?scope=test&when=before-test"}, none},
+		"count":                    {fencepost.ExpectRecords("orders", 2), []string{test}, "--records orders=2"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			if got := playSuite(t, []fencepost.Option{c.flag}, c.steps, "/warnings"); !strings.Contains(string(got), c.want) {
+				t.Errorf("got %s, want %q", got, c.want)
+			}
+		})
+	}
+}

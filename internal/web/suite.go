@@ -1,0 +1,49 @@
+package web
+
+import (
+	"net/http"
+
+	"github.com/fencepostmq/fencepost/internal/fault"
+	"github.com/fencepostmq/fencepost/internal/verdict"
+)
+
+// A Suite knows what the running test has declared itself, and what it shares with other tests.
+type Suite interface {
+	// BeforeOwnRule is called before the test adds a rule.
+	BeforeOwnRule(fault.Rule)
+	// Unfired returns the rules that had to fire in the test, and did not.
+	Unfired() []fault.Status
+	// MayWriteNothing reports whether the test can pass without any record.
+	MayWriteNothing() bool
+	// Warnings returns those about all tests so far.
+	Warnings() []string
+}
+
+const (
+	expectNoRecords = `if the test is meant to write nothing, give a topic "records: 0", or set "expect: nothing"; see fencepost docs in-tests#tests-without-records`
+	nothingChecked  = "the test wrote no record, so nothing was checked: does it flush its producer?\n" + expectNoRecords
+)
+
+// testVerdict returns the final verdict on one test of a suite.
+func (s *Server) testVerdict(r verdict.Report, strict bool) Verdict {
+	unfired := s.o.Suite.Unfired()
+	v := finalVerdict(r, unfired)
+	if !lacksRecords(&r) || len(unfired) > 0 {
+		return v
+	}
+	if strict || !s.o.Suite.MayWriteNothing() {
+		v.Text += expectNoRecords + "\n"
+		return v
+	}
+	v = NewVerdict(r, nil)
+	v.OK, v.Warnings = true, []string{nothingChecked}
+	return v
+}
+
+func (s *Server) warnings(w http.ResponseWriter, _ *http.Request) error {
+	all := []string{}
+	if s.o.Suite != nil {
+		all = append(all, s.o.Suite.Warnings()...)
+	}
+	return writeJSON(w, http.StatusOK, all)
+}

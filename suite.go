@@ -1,0 +1,201 @@
+package fencepost
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+
+	"github.com/fencepostmq/fencepost/internal/broker"
+	"github.com/fencepostmq/fencepost/internal/fault"
+	"github.com/fencepostmq/fencepost/internal/server"
+	"github.com/fencepostmq/fencepost/internal/web"
+)
+
+// A ruleSource is where a fault rule of a test was declared.
+type ruleSource int
+
+const (
+	fromTest  ruleSource = iota
+	fromClass            // or from a module
+	fromFlags
+)
+
+// A suite is the web.Suite of a broker. The time before the first scenario counts as a test, because a global setup sends none.
+type suite struct {
+	server *server.Server
+
+	mu sync.Mutex
+
+	// These are about the running test.
+	sources  map[string]ruleSource // by the text of a rule
+	defaults []fault.Rule          // the rules of the flags that it got for lack of its own
+	strict   bool
+
+	// These are about all tests.
+	shared     map[string]fault.Status // the most telling status of each rule from a class or the flags; at most fault.MaxRules
+	undone     map[string]bool         // the flags that a scenario has undone
+	unreported bool                    // nobody has asked for the warnings since the last test
+}
+
+func newSuite(s *server.Server) *suite {
+	su := &suite{server: s, strict: s.Config.Criteria.Strict, shared: map[string]fault.Status{}, undone: map[string]bool{}}
+	su.sources = sourcesOf(s.Config.Rules, fromFlags)
+	return su
+}
+
+func sourcesOf(rules []fault.Rule, source ruleSource) map[string]ruleSource {
+	sources := make(map[string]ruleSource)
+	for _, rule := range rules {
+		sources[rule.String()] = source
+	}
+	return sources
+}
+
+// beginTest returns the rules of the next test. c has its scenario, and topics are those after the reset.
+func (su *suite) beginTest(step web.ScenarioStep, c *server.Config, topics []broker.Topic) []fault.Rule {
+	su.mu.Lock()
+	defer su.mu.Unlock()
+	su.server.Usage.InitProducerID.Store(false)
+	if step.When != web.BeforeTest { // Spring starts the application of a test before that step
+		su.server.Usage.AnyRequest.Store(false)
+	}
+	su.sources, su.defaults, su.strict = nil, nil, c.Criteria.Strict
+	if step.Scope == "" {
+		return c.Rules
+	}
+	su.unreported = true
+	for _, flag := range undoneFlags(su.server.Config, c.Expected, topics) {
+		su.undone[flag] = true
+	}
+	if len(c.Rules) == 0 {
+		su.defaults = su.server.Config.Rules
+		su.sources = sourcesOf(su.defaults, fromFlags)
+		return su.defaults
+	}
+	if step.Scope == web.ClassScope {
+		su.sources = sourcesOf(c.Rules, fromClass)
+	}
+	return c.Rules
+}
+
+// undoneFlags returns the flags of the start that do not hold with these expected numbers of records and these topics.
+func undoneFlags(start *server.Config, expected map[string]uint64, topics []broker.Topic) (flags []string) {
+	for _, want := range start.Topics {
+		if !slices.ContainsFunc(topics, func(got broker.Topic) bool { return satisfies(got, want) }) {
+			flags = append(flags, "--topic "+want.Name)
+		}
+	}
+	for topic, want := range start.Expected {
+		if got, ok := expected[topic]; !ok || got != want {
+			flags = append(flags, fmt.Sprintf("--records %s=%d", topic, want))
+		}
+	}
+	return flags
+}
+
+// satisfies reports whether a topic has all that want declares.
+func satisfies(got, want broker.Topic) bool {
+	if want.Partitions > 0 && got.Partitions != want.Partitions {
+		return false
+	}
+	for name, value := range want.Configs {
+		if got.Configs[name] != value {
+			return false
+		}
+	}
+	return got.Name == want.Name
+}
+
+// recordRules remembers what the shared rules have done, before they are removed.
+func (su *suite) recordRules() {
+	su.mu.Lock()
+	defer su.mu.Unlock()
+	su.recordRulesLocked()
+}
+
+func (su *suite) recordRulesLocked() {
+	for _, now := range su.server.Faults.Status() {
+		rule := now.Rule.String()
+		before, known := su.shared[rule]
+		if su.sources[rule] == fromTest || before.Fired > 0 {
+			continue
+		}
+		if !known && len(su.shared) == fault.MaxRules {
+			continue
+		}
+		if now.Fired > 0 || now.Seen >= before.Seen {
+			su.shared[rule] = now
+		}
+	}
+}
+
+// BeforeOwnRule removes the default rules, which would fire in place of the test's own.
+func (su *suite) BeforeOwnRule(own fault.Rule) {
+	su.mu.Lock()
+	defer su.mu.Unlock()
+	su.recordRulesLocked()
+	for _, rule := range su.defaults {
+		su.server.Faults.Remove(rule.String()) //nolint:errcheck // the test may have removed it
+	}
+	su.defaults = nil
+	delete(su.sources, own.String())
+}
+
+func (su *suite) Unfired() []fault.Status {
+	su.mu.Lock()
+	defer su.mu.Unlock()
+	su.unreported = true
+	return slices.DeleteFunc(su.server.Faults.Unfired(), func(status fault.Status) bool {
+		source := su.sources[status.Rule.String()]
+		if source == fromClass {
+			return status.Seen == 0 && status.Matched == 0 // a rule for share_acknowledge also matches requests of another API
+		}
+		return source == fromFlags
+	})
+}
+
+func (su *suite) MayWriteNothing() bool {
+	su.mu.Lock()
+	defer su.mu.Unlock()
+	if su.strict {
+		return false
+	}
+	if !su.server.Usage.AnyRequest.Load() {
+		return false // the clients may use another broker
+	}
+	if su.server.Usage.InitProducerID.Load() {
+		return false // a producer has started, and the test may have forgotten to flush it
+	}
+	isOwn := func(status fault.Status) bool { return su.sources[status.Rule.String()] == fromTest }
+	return !slices.ContainsFunc(su.server.Faults.Status(), isOwn)
+}
+
+func (su *suite) Warnings() (all []string) {
+	su.mu.Lock()
+	defer su.mu.Unlock()
+	su.recordRulesLocked()
+	su.unreported = false
+	for _, flag := range slices.Sorted(maps.Keys(su.undone)) {
+		all = append(all, "the reset before a test undoes "+flag+": declare it in the topics of the test")
+	}
+	for _, rule := range slices.Sorted(maps.Keys(su.shared)) {
+		if status := su.shared[rule]; status.Fired == 0 {
+			all = append(all, "in all tests, "+status.Report())
+		}
+	}
+	return all
+}
+
+// logWarnings logs the warnings unless a package has asked for them. Some test runners have no hook after their last test.
+func (su *suite) logWarnings() {
+	su.mu.Lock()
+	unreported := su.unreported
+	su.mu.Unlock()
+	if !unreported {
+		return
+	}
+	for _, warning := range su.Warnings() {
+		su.server.Config.Log.Warn(warning)
+	}
+}
