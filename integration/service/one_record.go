@@ -1,6 +1,13 @@
 package main
 
+import "github.com/twmb/franz-go/pkg/kgo"
+
 func init() { designs["one-record"] = writeOneRecord }
 
-// writeOneRecord writes one record, and exits with its error. franz-go does not retry if its request for a producer id is cut.
-func writeOneRecord() { check(newClient(producerOptions()).ProduceSync(ctx, invoice("o-01")).FirstErr()) }
+// writeOneRecord exits with an error if its first request for a producer id fails.
+func writeOneRecord() {
+	client := newClient(producerOptions(), kgo.RequestRetries(0))
+	_, _, err := client.ProducerID(ctx)
+	check(err)
+	check(client.ProduceSync(ctx, invoice("o-01")).FirstErr())
+}
