@@ -29,7 +29,7 @@ var libraries = []Library{
 	{"confluent-kafka", "enable.idempotence=true", "acks=all", "delivery.timeout.ms=10000", "", time.Minute, 5 * time.Minute},
 	{"apache-kafka-java", "enable.idempotence=true", "acks=all", "delivery.timeout.ms=20000 with request.timeout.ms=2000", "", 30 * time.Second, 2 * time.Minute},
 	{"kgo", "remove kgo.DisableIdempotentWrite", "kgo.RequiredAcks", "kgo.RecordDeliveryTimeout(10*time.Second)", "kgo.AlwaysRetryEOF()", 20 * time.Second, Never},
-	{"sarama", "Producer.Idempotent = true, with Net.MaxOpenRequests = 1", "RequiredAcks = WaitForAll", "Producer.Retry.Max = 20", "", 30 * time.Second, 0},
+	{"sarama", "Producer.Idempotent = true, with Net.MaxOpenRequests = 1", "Producer.RequiredAcks = sarama.WaitForAll", "Producer.Retry.Max = 20", "", 30 * time.Second, 0},
 	{"aiokafka", "enable_idempotence=True", "acks='all'", "", "", 40 * time.Second, Never},
 	{"kafka-python", "enable_idempotence=True", "acks='all'", "delivery_timeout_ms=20000 with request_timeout_ms=2000", "", 30 * time.Second, 2 * time.Minute},
 	{"kafkajs", "idempotent: true", "acks: -1", "retry: { retries: 10, maxRetryTime: 100 }", "", 30 * time.Second, 0},

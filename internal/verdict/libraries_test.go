@@ -25,7 +25,7 @@ func TestIdempotenceAdviceWithWeakAcks(t *testing.T) {
 	for software, want := range map[string]string{
 		"apache-kafka-java 4.1.0": "turn on idempotence (enable.idempotence=true and acks=all)",
 		"kgo 1.22.0":              "turn on idempotence (remove kgo.DisableIdempotentWrite and kgo.RequiredAcks)",
-		"sarama":                  "turn on idempotence (Producer.Idempotent = true, with Net.MaxOpenRequests = 1 and RequiredAcks = WaitForAll)",
+		"sarama":                  "turn on idempotence (Producer.Idempotent = true, with Net.MaxOpenRequests = 1 and Producer.RequiredAcks = sarama.WaitForAll)",
 		"other":                   "turn on idempotence (enable.idempotence=true and acks=all in most clients, idempotent: true in kafkajs; kafka-go has none)",
 	} {
 		if got := IdempotenceAdvice(software, "", true); got != want {
