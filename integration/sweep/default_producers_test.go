@@ -34,6 +34,10 @@ func TestDefaultProducers(t *testing.T) {
 			}
 			r := sweepCommand(t, nil, flags, producer.build(t, producer.safe))
 			t.Logf("%d of %d cells break, in %.0f s", r.Broken, len(r.Cells), r.Seconds)
+			retriesForMinutes := slices.Contains([]string{"kcat", "confluent-kafka", "Java", "kafka-python"}, client)
+			if retriesForMinutes != (r.TestWith != "") {
+				t.Errorf("the command for a longer outage is %q", r.TestWith)
+			}
 			wantError, givesUp := errorAfterDrop[client]
 			for _, c := range r.Cells {
 				wantBreak := givesUp && c.API == "produce" && c.Fault == cell.Drop

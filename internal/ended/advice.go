@@ -12,6 +12,9 @@ func AdviceAfterFailure(c Cell, client verdict.Library) string {
 		return "nothing: " + reported + ", and no retry cures it"
 	case LongOutage:
 		return "nothing: " + reported + ", with which its client has given up"
+	case Drop:
+		return reported + ", but a retry on a new connection would have worked: let the client retry for longer, if it can (see fencepost docs clients#defaults). " +
+			"A loop in your own code can make duplicates"
 	case Disconnect, Crash:
 		advice := reported + ", but the client's own retry on a new connection would have worked"
 		if client.RetryFirstRequest != "" {

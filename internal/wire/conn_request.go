@@ -26,9 +26,7 @@ func (c *Conn) handle(frame []byte) (f *failure) {
 	if body == nil {
 		return c.respond(h, c.Release().unsupportedApiVersions())
 	}
-	if r, ok := body.(*kmsg.ApiVersionsRequest); ok && r.Version >= 3 {
-		c.software = r.ClientSoftwareName + " " + r.ClientSoftwareVersion
-	}
+	c.learnSoftware(h.client, body)
 	FillTopicNames(body, c.server.topicName)
 	if pipelined {
 		return c.pipeline(h, body, frame)

@@ -46,6 +46,7 @@ type Server struct {
 	handler   Handler
 	topicName func(id [16]byte) string
 	log       *zap.Logger
+	lastNamed atomic.Pointer[namedClient] // see learnSoftware
 
 	ctx       context.Context // ends when Shutdown begins
 	cancel    context.CancelFunc

@@ -49,7 +49,7 @@ func judgeEnded(decision *Decision, r *recording.Recording, b *baseline.Baseline
 		p.Text = fmt.Sprintf("the program ended with exit code %d", r.ExitCode)
 	}
 	if d.Excuse != "" && !d.Breaks {
-		decision.Note = "its error fails only with --strict, because " + d.Excuse + "; " + p.Advice
+		decision.Note = p.Advice + ". The cell passes, because " + d.Excuse + " (to fail for this: --strict)"
 	}
 	switch {
 	case outcome == cell.ExactlyOnce:

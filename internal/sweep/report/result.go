@@ -101,6 +101,8 @@ func whatWasShown(r *result.Result) string {
 		return "there was no fault to try"
 	case r.Changes != nil && len(r.Changes.Findings) > r.Changes.Count(result.NewAllowed):
 		return "under " + faults + ", the program has no new bug" + otherChanges(r)
+	case !r.Service && !slices.ContainsFunc(r.Cells, func(c result.CellResult) bool { return c.Outcome != cell.ProgramFailed }):
+		return "under " + faults + ", the program gave up and exited with an error, which is allowed"
 	case right == 0:
 		return "nothing fails the sweep, but no fault has shown that the outputs stay right"
 	case right < len(r.Cells):
