@@ -14,7 +14,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/spec"
 )
 
-// This file checks the --only of "repeat with", which is the name of a cell.
+// This file checks that --only accepts the name of a cell, and its pattern in "repeat with".
 
 // CheckRepeats checks each cell that a program can get, also the kill at a record that a replay may call for.
 func CheckRepeats(t *testing.T, b *baseline.Baseline) {
@@ -28,12 +28,14 @@ func CheckRepeats(t *testing.T, b *baseline.Baseline) {
 	}
 	all, _ := o.allTrials(b)
 	for _, trial := range all {
-		if err := checkPatternOnce(&b.Spec.Program, trial.Name()); err != nil {
-			t.Errorf("--only %v", err)
-		}
-		only := Options{Selection: Selection{Only: []string{trial.Name()}}}
-		if !only.includesTrial(b, trial) {
-			t.Errorf("--only %s does not select that cell", trial.Name())
+		for _, pattern := range []string{trial.Name(), cell.AtAnyCall(trial.Cell)} {
+			if err := checkPatternOnce(&b.Spec.Program, pattern); err != nil {
+				t.Errorf("--only %v", err)
+			}
+			only := Options{Selection: Selection{Only: []string{pattern}}}
+			if !only.includesTrial(b, trial) {
+				t.Errorf("--only %s does not select %s", pattern, trial.Name())
+			}
 		}
 	}
 }

@@ -21,7 +21,6 @@ const (
 	After  = ended.After
 	First  = ended.First
 	Each   = ended.Each
-
 )
 
 // The faults that programs which end meet, too.

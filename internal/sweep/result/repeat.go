@@ -12,22 +12,22 @@ import (
 
 // A Repeat is a sweep that shows whether a finding is fixed.
 type Repeat struct {
-	Only           []string // the names of its cells, beginning with the first cell of the finding
+	Only           []string // the patterns of its cells, beginning with that of the first cell of the finding
 	ForbidsBlocked bool
 }
 
 // RepeatOf returns the sweep that repeats a finding.
 func (r *Result) RepeatOf(f *Finding) Repeat {
-	repeat := Repeat{Only: []string{f.Cells[0]}}
+	repeat := Repeat{Only: []string{cell.AtAnyCall(r.Cell(f).Cell)}}
 	for _, s := range f.members {
-		repeat.Only = text.AppendNew(repeat.Only, f.plainestFor(s).Name())
+		repeat.Only = text.AppendNew(repeat.Only, cell.AtAnyCall(f.plainestFor(s).Cell))
 	}
 	if !f.LeadsToRetry {
 		return repeat
 	}
 	for _, c := range r.planned {
 		if f.testsRetryIn(c) {
-			repeat.Only = text.AppendNew(repeat.Only, c.Name())
+			repeat.Only = text.AppendNew(repeat.Only, cell.AtAnyCall(c))
 			repeat.ForbidsBlocked = repeat.ForbidsBlocked || faults.Of(c).Class == cell.ClassBadInput
 		}
 	}

@@ -36,15 +36,15 @@ func TestRepeatOf(t *testing.T) {
 	}{
 		"one cell is enough for one output": {
 			[]CellResult{lossIn(cutInsert, cause.CommitsEarly, "ledger"), lossIn(outageOfDB, cause.CommitsEarly, "ledger")}, planned,
-			Repeat{Only: []string{cutInsert.Name()}},
+			Repeat{Only: []string{"DB/before/cut"}},
 		},
 		"the cell in which only the second output is lost": {
 			[]CellResult{lossIn(cutInsert, cause.CommitsEarly, "ledger", "invoices"), lossIn(rejectedSend, cause.CommitsEarly, "invoices")}, planned,
-			Repeat{Only: []string{cutInsert.Name(), rejectedSend.Name()}},
+			Repeat{Only: []string{"DB/before/cut", rejectedSend.Name()}},
 		},
 		"the cells that test a retry": {
 			[]CellResult{lossIn(cutInsert, cause.CommitsPastFailure, "ledger")}, planned,
-			Repeat{Only: []string{cutInsert.Name(), outageOfDB.Name(), stopInOutage.Name(), badRecord.Name()}, ForbidsBlocked: true},
+			Repeat{Only: []string{"DB/before/cut", "DB/before/outage", "DB/before/sigterm-in-outage", badRecord.Name()}, ForbidsBlocked: true},
 		},
 		"a program without a cell for bad records": {
 			[]CellResult{lossIn(rejectedSend, cause.CommitsPastFailure, "invoices")}, planned[:5],
