@@ -96,7 +96,8 @@ var allowedImports = map[string][]string{
 	"internal/sweep/otherserver": inSweep("phrase"),
 	"internal/sweep/originals":   nil,
 	"internal/sweep/confine":     inSweep("lists otherserver process realdata"),
-	"internal/sweep/spec":        inSweep("confine compare dependency httpfile originals otherserver pace phrase process realdata dependency/address", "internal/dotenv", "internal/recordfile", "internal/schema", "internal/verdict", "internal/verdict/identity"),
+	"internal/sweep/spec":        inSweep("lists confine compare dependency httpfile originals otherserver pace phrase process realdata dependency/address", "internal/dotenv", "internal/recordfile", "internal/schema", "internal/verdict", "internal/verdict/identity"),
+	"internal/sweep/unstorable":  inSweep("compare naming"),
 	"internal/sweep/kinds":       inSweep("lists compare naming phrase"),
 	"internal/sweep/cell":        inSweep("lists compare dependency naming spec trace", "internal/fault", "internal/verdict"),
 	"internal/sweep/recording":   inSweep("lists cell compare dependency httpfile lifecycle logs naming pace process state trace", "internal/fault", "internal/verdict"),
@@ -110,7 +111,7 @@ var allowedImports = map[string][]string{
 	"internal/sweep/runner":      inSweep("cell pace play recording"),
 	"internal/sweep/cause":       inSweep("lists baseline cell compare dependency dependency/access lifecycle naming note phrase recording story trace", "internal/verdict"),
 	"internal/sweep/judge":       inSweep("lists baseline cause cell compare httpfile lease logs naming note pace phrase recording shortfall spec state story trace", "internal/fault", "internal/verdict"),
-	"internal/sweep/faults":      inSweep("lists baseline cause cell compare dependency judge lifecycle naming note pace phrase play recording shortfall spec stage story trace", "internal/readback"),
+	"internal/sweep/faults":      inSweep("lists baseline cause cell compare dependency judge lifecycle naming note pace phrase play recording shortfall spec stage story trace unstorable", "internal/readback"),
 	"internal/sweep/result":      inSweep("lists baseline cause cell compare dependency faults judge logs naming note phrase recording spec story trace", "internal/verdict"),
 	"internal/sweep":             inSweep("confine baseline cell compare dependency faults httpfile judge lists note otherserver pace phrase plan play process recording result runner shortfall spec stage"),
 	"internal/sweep/report":      inSweep("cell compare judge note phrase result story trace", "internal/verdict"),
@@ -306,7 +307,7 @@ func listPackages(t *testing.T) (all []goPackage) {
 
 // TestPurePackages checks the packages that have no clock and no I/O. They do not depend on stage, not even through another package.
 func TestPurePackages(t *testing.T) {
-	pure := inSweep("lists logs naming phrase lifecycle pace compare state story kinds cell recording note baseline shortfall lease plan cause judge")
+	pure := inSweep("lists logs naming phrase lifecycle pace compare state story kinds cell recording note baseline shortfall lease plan cause judge unstorable")
 	for _, p := range listPackages(t) {
 		if name := packageName(p.ImportPath); slices.Contains(pure, name) && slices.Contains(p.Deps, module+"/internal/sweep/stage") {
 			t.Errorf("%s depends on stage, directly or through one of its imports", name)

@@ -272,7 +272,7 @@ func repeatInGo(repeat result.Repeat) string {
 	}
 	options := "fencepost.SweepOnly(" + strings.Join(names, ", ") + ")"
 	if repeat.ForbidsBlocked {
-		options += `, and Forbid: []string{"blocked"} in the Program`
+		options += `, and Forbid: []string{"any-block"} in the Program`
 	}
 	return options
 }

@@ -53,7 +53,7 @@ func repeatFlags(repeat result.Repeat) (words []string) {
 		words = append(words, "--only", name)
 	}
 	if repeat.ForbidsBlocked {
-		words = append(words, "--forbid", note.Blocked)
+		words = append(words, "--forbid", note.AnyBlock)
 	}
 	return words
 }

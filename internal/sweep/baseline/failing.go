@@ -52,3 +52,11 @@ func failingWrites(x, y []trace.Act) (all []FailingWrite) {
 func isConflict(err string) bool {
 	return strings.HasSuffix(err, " 23505") || strings.Contains(err, " 1062")
 }
+
+// IsNewFailure reports whether a call has failed, and does not without faults, as an INSERT may that is followed by an UPDATE.
+func (b *Baseline) IsNewFailure(a trace.Act) bool {
+	if a.Kind != trace.Called || a.Error == "" {
+		return false
+	}
+	return !slices.ContainsFunc(b.usualActs, func(usual trace.Act) bool { return usual.Shape == a.Shape && usual.Error == a.Error })
+}

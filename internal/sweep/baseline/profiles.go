@@ -185,7 +185,7 @@ func profileOf(s *spec.Spec, program spec.ProgramKind, r *recording.Recording) c
 	profile := cell.Profile{
 		Workload: r.Survey.Workload, TxnCommits: r.Trace.Requests[kmsg.TxnOffsetCommit].Arrived, Acknowledges: r.Trace.Requests[kmsg.ShareAcknowledge].Arrived,
 		Inputs: s.Input.Topics, Outputs: r.Survey.Written, Calls: slices.Clone(r.Survey.Calls), Records: s.Input.Len(),
-		Instances: s.Instances, FixedAddress: s.Listen != "", Disturbs: s.Disturb != "", Retries: s.Retry,
+		Instances: s.Instances, FixedAddress: s.Listen != "", Disturbs: s.Disturb != "", Retries: s.Retry, HasJSONInput: s.Input.IsJSON(),
 		Responses: slices.Sorted(maps.Keys(s.ResponseOf)), CallPatterns: s.Calls, SentTogether: sentTogether(r),
 	}
 	for _, life := range r.Trace.Lives {

@@ -48,11 +48,16 @@ const (
 	Deadlock   = "deadlock"
 	KeyOrder   = "order"
 
+	EmptyObject     = "empty-object"
+	Unstorable      = "unstorable"
 	SigtermInOutage = "sigterm-in-outage"
 )
 
 // BadRecords has the faults that add a record, with that record in words.
-var BadRecords = map[string]string{"tombstone": "a record without a value", Garbage: "a record that cannot be read"}
+var BadRecords = map[string]string{
+	"tombstone": "a record without a value", Garbage: "a record that cannot be read",
+	EmptyObject: "an empty JSON object", Unstorable: "a record that cannot be stored",
+}
 
 // AcceptsUnknown is ended.AcceptsUnknown for all cells. The write of a dead letter fails with a fatal error, too.
 func AcceptsUnknown(c Cell) bool { return c.Fault == DeadLetter || ended.AcceptsUnknown(c) }

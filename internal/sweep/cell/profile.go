@@ -33,6 +33,8 @@ type Profile struct {
 	Overwritten []string   // the sinks whose rows later records replace or delete, and that snapshots judge
 	Overwrite   *Overwrite // or nil
 
+	HasJSONInput bool // each input topic has JSON objects
+
 	HasWords  bool // some output is traced to the input by its words
 	HasTotals bool // some output is an aggregate, or is only counted
 

@@ -155,3 +155,12 @@ func isTimeArray(items []any) bool {
 	isMonth := len(month) == 1 || len(month) == 2
 	return isYear && isMonth
 }
+
+// MayBeTime reports whether a value begins with a date, or is a timestamp in one of the usual units.
+func MayBeTime(value string) bool {
+	if n, err := strconv.ParseFloat(value, 64); err == nil {
+		return slices.ContainsFunc(timeUnits[:], func(unit float64) bool { return firstTime <= n/unit && n/unit <= lastExpiry })
+	}
+	at := timeText().FindStringIndex(value)
+	return at != nil && at[0] == 0
+}

@@ -27,6 +27,11 @@ func (k Kind) IsDatabase() bool {
 	return findEngine(func(e *database.Engine) bool { return e.Name == string(k) }) != nil
 }
 
+// RejectsZeroByte reports whether a database stores no text with a zero byte.
+func (k Kind) RejectsZeroByte() bool {
+	return findEngine(func(e *database.Engine) bool { return e.Name == string(k) && e.RejectsZeroByte }) != nil
+}
+
 func kindOf(a address.Address) Kind {
 	if e := engineOf(a); e != nil {
 		return Kind(e.Name)

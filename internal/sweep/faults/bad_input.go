@@ -41,13 +41,12 @@ func badInputFault(name string, value []byte) *Fault {
 			return cell.Scripted("input", cell.Before, name), nil
 		},
 		Script: func(p *play.Player) {
-			next, end := placeOfBadRecord(p.Base)
+			next, end := placeOfBadRecord(p.Base, 1)
 			p.Begin()
 			if p.Base.Profile.Overwritten != nil {
 				p.FeedCalmly(next - 1) // or else a batch might end with the bad record
 			}
-			p.Stage.Input.FeedAround(end, play.BadRecord(p.Spec, next, value), next, name, what)
-			p.Reach()
+			p.FeedAround(end, play.BadRecord(p.Spec, next, value), next)
 			p.Finish()
 		},
 		Cause: func(e *cause.Evidence) *cause.Cause {
@@ -68,10 +67,11 @@ func badInputFault(name string, value []byte) *Fault {
 const maxBehindBad = 4
 
 // placeOfBadRecord returns where a bad record goes: just before the input record next. The input up to end is fed together with it.
-func placeOfBadRecord(b *baseline.Baseline) (next, end int) {
+// earlier is the number of records with an effect that should precede it.
+func placeOfBadRecord(b *baseline.Baseline, earlier int) (next, end int) {
 	if b.Profile.Overwritten == nil {
-		// Take the second record with an effect. It is in one batch with the first, if they share their partition.
-		return b.Effective[min(1, len(b.Effective)-1)], b.Spec.Input.Len()
+		// It is in one batch with the record before it, if they share their partition.
+		return b.Effective[min(earlier, len(b.Effective)-1)], b.Spec.Input.Len()
 	}
 	// Records overwrite each other. So stop before a later record could repair the loss of next, at a record with a snapshot.
 	next = b.Profile.Kinds[0].Record

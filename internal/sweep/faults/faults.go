@@ -51,6 +51,8 @@ var table = []*Fault{
 	aloneFault,
 	tombstoneFault,
 	garbageFault,
+	emptyObjectFault,
+	unstorableFault,
 	deadLetterFault,
 	gapsFault,
 	resentFault,
@@ -111,6 +113,8 @@ type Fault struct {
 	Breaks []cell.Outcome
 	// MayGiveUp says that a correct program may give the record up, as when the fault outlasts its retries. So --forbid does not count what its cells show.
 	MayGiveUp bool
+	// BlockNote names the note for a program that stops at the bad record, if that is not note.Blocked. It can be forbidden in spite of MayGiveUp.
+	BlockNote string
 	// TestsRetries says that a cell finds the mistakes of a program that has learned to retry, such as retrying a bad record for ever.
 	TestsRetries bool
 	// OnRequest reports whether the cells run only if a pattern names the fault. It may be nil.
@@ -197,7 +201,7 @@ func ScriptOf(b *baseline.Baseline, c cell.Cell) *play.Script {
 // RulesOf returns how a cell is judged.
 func RulesOf(b *baseline.Baseline, c cell.Cell) *judge.Rules {
 	f := Of(c)
-	rules := &judge.Rules{Moment: MomentOf(c, CallOf(&b.Profile, c)), Class: f.Class, MayGiveUp: f.MayGiveUp}
+	rules := &judge.Rules{Moment: MomentOf(c, CallOf(&b.Profile, c)), Class: f.Class, MayGiveUp: f.MayGiveUp, BlockNote: f.BlockNote}
 	if b.Program.KeepsRunning() { // for a program that ends, ended.Judge has the rules
 		rules.Aim, rules.Cause, rules.Judge, rules.Notes = f.Aim, f.Cause, f.Judge, f.Notes
 		rules.IsLenient, rules.Breaks = f.IsLenient(c), f.Breaks

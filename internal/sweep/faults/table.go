@@ -91,13 +91,14 @@ func PossibleServiceTrials(brokers int, upstream bool, dependencies ...string) (
 		planned, _ := Plan(profile)
 		trials = append(trials, planned...)
 	}
-	// The plans above have no late retry and no deadlock, because those need two records for one row, or real SQL. They have no last write.
+	// The plans above have no late retry and no deadlock, because those need two records for one row, or real SQL. They have no last write and no JSON.
 	// They have an outage and mid-poll only at the first call.
 	trials = append(trials, cell.Scripted("produce", cell.Before, faultLateRetry)...)
 	trials = slices.Concat(trials, cell.Scripted("produce", cell.Before, faultMidPoll), possibleLastWrites(dependencies))
 	for _, fault := range []string{faultLateRetry, cell.Deadlock, cell.Outage, cell.SigtermInOutage, faultMidPoll} {
 		trials = append(trials, atAnyCall(fault, dependencies)...)
 	}
+	trials = slices.Concat(trials, cell.Scripted("input", cell.Before, cell.EmptyObject), cell.Scripted("input", cell.Before, cell.Unstorable))
 	names := make(map[string]bool)
 	for _, t := range trials {
 		if !names[t.Name()] {

@@ -96,7 +96,7 @@ func (v *Values) Flags() []Flag {
 		{Name: "allow", Group: Outcomes, Field: &v.Allowed, Usage: "do not fail for the cells that match, as `PATTERN[=OUTCOME]`, such as kill=duplicated; repeatable"},
 
 		{Name: "verbose", Group: Reports, Field: &v.Verbose, Usage: "list each cell in the report, and say what was tried also if the sweep fails"},
-		{Name: "forbid", Group: Reports, Field: &v.Forbid, Usage: "fail if the report has the note `NAME`, such as blocked; repeatable"},
+		{Name: "forbid", Group: Reports, Field: &v.Forbid, Usage: "fail if the report has the note `NAME`, such as any-block; repeatable"},
 		{Name: "baseline", Group: Reports, Field: &v.Earlier, Path: whole, Usage: "fail only for bugs that the JSON report `FILE` lacks"},
 
 		{Name: "quick", Group: Speed, Field: &v.Quick, Usage: "run only the cells that find the most bugs, for each kind of record"},

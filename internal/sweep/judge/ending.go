@@ -1,6 +1,7 @@
 package judge
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -24,7 +25,8 @@ func problemsOfEnding(decision *Decision, r *recording.Recording, b *baseline.Ba
 	switch {
 	case stopsAtBadRecord:
 		p := blocked(r, differences.waitsIn)
-		decision.Notes = append(decision.Notes, note.Note{Name: note.Blocked, Text: p.Text + "; to do: " + cause.AdviceForBlocked(r, b)})
+		p.Advice, p.Evidence = cause.AdviceForBlocked(r, b), firstFailure(r, b)
+		decision.Notes = append(decision.Notes, note.Note{Name: cmp.Or(rules.BlockNote, note.Blocked), Text: p.Text + "; to do: " + p.Advice})
 		return []Problem{p}
 	case r.Ending == recording.Crashing:
 		return []Problem{{
@@ -48,7 +50,7 @@ func problemsOfEnding(decision *Decision, r *recording.Recording, b *baseline.Ba
 
 // blocked is the problem of a program that does not get past a bad record. waitsIn is the sink in which other records wait meanwhile, or "".
 func blocked(r *recording.Recording, waitsIn string) Problem {
-	p := Problem{Outcome: cell.Blocked, Text: cell.BadRecords[r.Cell.Fault] + " blocks its partition"}
+	p := Problem{Outcome: cell.Blocked, Text: cell.BadRecords[r.Cell.Fault] + " blocks its partition", Key: r.Cell.Name()}
 	if r.Restarts > 0 && r.ExitCode != 0 {
 		p.Text += fmt.Sprintf(": the program exits with code %d again and again", r.ExitCode)
 	}
@@ -56,6 +58,17 @@ func blocked(r *recording.Recording, waitsIn string) Problem {
 		p.Text += "; meanwhile records wait in " + phrase.SinkName(waitsIn)
 	}
 	return p
+}
+
+// firstFailure names the first call that a server has rejected since the fault, or returns "".
+func firstFailure(r *recording.Recording, b *baseline.Baseline) string {
+	start := r.StartOfFault()
+	for _, a := range r.Acts {
+		if a.Seconds >= start && b.IsNewFailure(a) {
+			return fmt.Sprintf("%q at %s got %s", a.Text, a.Dependency, a.Error)
+		}
+	}
+	return ""
 }
 
 // commitsBehindWork reports whether the process that seemed to stall had made all writes, and had then committed a lower offset.

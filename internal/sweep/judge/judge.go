@@ -53,11 +53,28 @@ func judgeService(decision *Decision, r *recording.Recording, b *baseline.Baseli
 	}
 	if rules.Goal == pace.PastBadRecord && !b.Profile.ShowsLostRecords() {
 		// Such a cell is only about progress. A correct service may pass --forbid new-topic or --forbid differs without it, and not with it.
-		decision.Notes = lists.Filter(decision.Notes, func(n note.Note) bool { return n.Name == note.Blocked })
+		decision.Notes = lists.Filter(decision.Notes, note.Note.IsBlock)
+	}
+	if r.Accepted {
+		keepOnlyBlock(decision, r)
+	}
+	if r.BadRecord != "" {
+		for i := range decision.Problems {
+			decision.Problems[i].AddReason("the bad record is " + r.BadRecord)
+		}
 	}
 	if r.Waited > b.Spec.Timers.Lost { // longer than the usual wait for a missing record, so the user may wonder
 		decision.Note = fmt.Sprintf("waited %s for the transaction of a dead process to time out, because the program may commit it after its restart, as Flink does; "+
 			"--abort-transactions ends it at once", r.Waited.Round(time.Second))
+	}
+}
+
+// keepOnlyBlock drops what the outputs show, because the program has accepted the added record. That may rightly change any of them.
+func keepOnlyBlock(decision *Decision, r *recording.Recording) {
+	decision.Problems = lists.Filter(decision.Problems, func(p Problem) bool { return p.Outcome == cell.Blocked })
+	decision.Notes = lists.Filter(decision.Notes, note.Note.IsBlock)
+	if r.Cell.Fault == cell.Unstorable && len(decision.Problems) == 0 {
+		decision.Untried = append(decision.Untried, cell.Untried{What: "a record that the database rejects", Why: "the program has accepted the added record"})
 	}
 }
 

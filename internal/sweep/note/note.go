@@ -2,6 +2,7 @@
 package note
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -25,6 +26,7 @@ const (
 	EmptyTopic   = "empty-topic"
 	Uncommitted  = "uncommitted"
 	Blocked      = "blocked"
+	AnyBlock     = "any-block" // at a record that can be read; to forbid it also forbids Blocked
 	Stale        = "stale"
 	Teardown     = "teardown"
 	Bypass       = "bypass"
@@ -72,7 +74,7 @@ func (n Note) IsAboutRealData() bool {
 
 // Names lists the notes that can be forbidden.
 var Names = []string{
-	Unserved, UnknownTopic, EmptyTopic, Uncommitted, Blocked, Stale, Teardown, Bypass, Twice, NewTopic, Undecided,
+	Unserved, UnknownTopic, EmptyTopic, Uncommitted, Blocked, AnyBlock, Stale, Teardown, Bypass, Twice, NewTopic, Undecided,
 	Repeated, GivenUp, StillFailing, Idle, FailingCall, Moved, Doubled, Registry, Outside,
 	NoEffect, NoConfirmation, Differs, Background, Expired, NoCopy, NoRecord, Sigterm, Rebalance, Order,
 	RealData, SharedKey, Resent, TopicOrder, Keys, CopyOff, Refused, LowCommit, OriginalChanged, UnixSocket, SetupServer,
@@ -220,6 +222,28 @@ type Note struct {
 	Text      string `json:"text"`
 	Forbidden bool   `json:"forbidden,omitempty"`
 	IsExempt  bool   `json:"-"` // --forbid does not count it, because only a fault has shown it at which a program may give up
+
+	ForbiddenBy string `json:"-"` // the value of --forbid, if that is not Name
+}
+
+// IsBlock reports whether a note says that a bad record blocks its partition.
+func (n Note) IsBlock() bool { return n.Name == Blocked || n.Name == AnyBlock }
+
+// Under returns the note as it is with some values of --forbid.
+func (n Note) Under(forbidden []string) Note {
+	n.Forbidden = !n.IsExempt && slices.Contains(forbidden, n.Name)
+	if n.IsBlock() && slices.Contains(forbidden, AnyBlock) {
+		n.Forbidden, n.ForbiddenBy = true, AnyBlock
+	}
+	return n
+}
+
+// Flag returns the flag that has forbidden a note, or else the one to advise.
+func (n Note) Flag() string {
+	if n.IsBlock() && !n.Forbidden {
+		return "--forbid " + AnyBlock
+	}
+	return "--forbid " + cmp.Or(n.ForbiddenBy, n.Name)
 }
 
 // OfSideSink names a sink that gets more after a fault than without.

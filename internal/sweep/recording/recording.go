@@ -47,6 +47,9 @@ type Recording struct {
 
 	OutlastedOutage bool `json:",omitempty"` // the program was still trying when the outage of a dependency ended
 
+	BadRecord string `json:",omitempty"` // its value in words, unless cell.BadRecords says all
+	Accepted  bool   `json:",omitempty"` // the program has taken that record for a good one, see play.Player.TryAlone
+
 	Expiries []Expiry `json:",omitempty"` // of the leases of dead processes
 
 	LeftOut []int     `json:",omitempty"` // see cell.Trial

@@ -115,7 +115,7 @@ func casesOfSweep(r *result.Result) (cases []junitCase) {
 		if seen[n.Name]++; seen[n.Name] > 1 {
 			name += fmt.Sprintf("/%d", seen[n.Name])
 		}
-		cases = append(cases, junitCase{Name: name, Failure: message(n.Text, n.Text+" (--forbid "+n.Name+")")})
+		cases = append(cases, junitCase{Name: name, Failure: message(n.Text, n.Text+" ("+n.Flag()+")")})
 	}
 	return cases
 }

@@ -39,7 +39,7 @@ func limits(r *result.Result) []row {
 	all = append(all, changes(r)...)
 	for _, n := range withoutTwins(r.Notes) {
 		if n.Forbidden {
-			all.add("forbidden", red, n.Text+" (this fails because of --forbid "+n.Name+")")
+			all.add("forbidden", red, n.Text+" (this fails because of "+n.Flag()+")")
 		} else if n.IsAboutRealData() {
 			all.add(warningLabel, warningColor, noteText(n))
 		}
@@ -97,7 +97,7 @@ func noteText(n note.Note) string {
 	if n.IsExempt {
 		return n.Text
 	}
-	return n.Text + " (to fail for this: --forbid " + n.Name + ")"
+	return n.Text + " (to fail for this: " + n.Flag() + ")"
 }
 
 // consequences say what a fault with an outcome has done.

@@ -183,3 +183,13 @@ func movedNotes(cells []CellResult) []note.Note {
 	}
 	return []note.Note{{Name: note.Moved, Text: "good records are moved in " + names[0] + " and " + text.Plural(len(names)-1, "other cell")}}
 }
+
+// markForbiddenBlock makes a finding of a block that fails the sweep. It breaks no cell, because it is the note that fails.
+func (c *CellResult) markForbiddenBlock(forbidden []string) {
+	isForbidden := slices.ContainsFunc(c.notes, func(n note.Note) bool { return n.IsBlock() && n.Under(forbidden).Forbidden })
+	for i := range c.Problems {
+		if p := &c.Problems[i]; p.Outcome == cell.Blocked {
+			p.Warns = isForbidden
+		}
+	}
+}

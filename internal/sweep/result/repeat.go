@@ -22,6 +22,7 @@ func (r *Result) RepeatOf(f *Finding) Repeat {
 	for _, s := range f.members {
 		repeat.Only = text.AppendNew(repeat.Only, cell.AtAnyCall(f.plainestFor(s).Cell))
 	}
+	repeat.ForbidsBlocked = f.Outcome == cell.Blocked
 	if !f.LeadsToRetry {
 		return repeat
 	}

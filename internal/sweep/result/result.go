@@ -157,7 +157,7 @@ func (r *Result) Conclude(b *baseline.Baseline, left []cell.Untried, forbidden [
 	}
 	all = append(all, b.Notes...)
 	var strict []CellResult
-	var allowed []note.Note // whatever the user forbids
+	var allowed []note.Note // whatever the user forbids, apart from a block
 	for _, c := range r.Cells {
 		if faults.Of(c.Cell).MayGiveUp {
 			allowed = append(allowed, c.notes...)
@@ -174,9 +174,12 @@ func (r *Result) Conclude(b *baseline.Baseline, left []cell.Untried, forbidden [
 	}
 	r.addNotes(all, forbidden)
 	for i := range allowed {
-		allowed[i].IsExempt = true
+		allowed[i].IsExempt = !allowed[i].IsBlock()
 	}
-	r.addNotes(allowed, nil)
+	r.addNotes(allowed, forbidden)
+	for i := range r.Cells {
+		r.Cells[i].markForbiddenBlock(forbidden)
+	}
 	r.Notes = append(r.Notes[:0], judge.LimitDiffers(r.Notes)...)
 }
 
@@ -196,9 +199,8 @@ func (r *Result) addNotes(all []note.Note, forbidden []string) {
 			variesByRun := n.Name == note.Teardown || n.Name == note.SharedKey
 			return other.Name == n.Name && (other.Text == n.Text || variesByRun)
 		}
-		n.Forbidden = slices.Contains(forbidden, n.Name)
 		if !slices.ContainsFunc(r.Notes, isKnown) {
-			r.Notes = append(r.Notes, n)
+			r.Notes = append(r.Notes, n.Under(forbidden))
 		}
 	}
 }

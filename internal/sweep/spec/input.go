@@ -1,9 +1,11 @@
 package spec
 
 import (
+	"bytes"
 	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
+	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
@@ -12,6 +14,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/recordfile"
 	"github.com/fencepostmq/fencepost/internal/schema"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/process"
 )
@@ -183,4 +186,28 @@ func (s *Spec) RequestsAsInput() (all []compare.Input) {
 // MayHaveBackground reports whether the program has an input, and has not been watched for what it writes without that.
 func (s *Spec) MayHaveBackground() bool {
 	return s.Background == nil && (s.Input.Len() > 0 || s.RequestFile != nil)
+}
+
+// maxObjects is the number of records that JSONObjects returns.
+const maxObjects = 200
+
+// JSONObjects returns the first values of a topic that are JSON objects.
+func (in *Input) JSONObjects(topic string) (values [][]byte) {
+	for i := 0; i < in.Len() && len(values) < maxObjects; i++ {
+		if in.Index.Input(i).Topic == topic && in.IsJSONObject(i) {
+			values = append(values, in.Records[i].Value)
+		}
+	}
+	return values
+}
+
+// IsJSONObject reports whether a record is sent as a JSON object, without the frame of a schema registry.
+func (in *Input) IsJSONObject(i int) bool {
+	value := bytes.TrimSpace(in.Records[i].Value)
+	return bytes.HasPrefix(value, []byte("{")) && json.Valid(value)
+}
+
+// IsJSON reports whether each topic has JSON objects.
+func (in *Input) IsJSON() bool {
+	return in.Len() > 0 && lists.Every(in.Topics, func(topic string) bool { return len(in.JSONObjects(topic)) > 0 })
 }

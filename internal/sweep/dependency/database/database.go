@@ -29,6 +29,8 @@ type Engine struct {
 	SharedSchemes []string
 	// IsOptional keeps a plain proxy for users who make their own databases, and after a DeniedError. Releases had only that for this engine.
 	IsOptional bool
+
+	RejectsZeroByte bool // in a text
 }
 
 // A Config has what Open needs.

@@ -13,6 +13,8 @@ import (
 var Engine = database.Engine{
 	Name: "PostgreSQL", Schemes: []string{"postgres", "postgresql", "pgsql", "postgis", "timescale", "timescalegis"}, SharedSchemes: []string{"ecto"},
 	Open: open, Locate: locate, Speaks: speaks, RejectsPassword: rejectsPassword,
+
+	RejectsZeroByte: true,
 }
 
 var (

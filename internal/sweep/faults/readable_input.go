@@ -1,0 +1,76 @@
+package faults
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/note"
+	"github.com/fencepostmq/fencepost/internal/sweep/play"
+	"github.com/fencepostmq/fencepost/internal/sweep/unstorable"
+	"github.com/fencepostmq/fencepost/internal/text"
+)
+
+// These faults add a bad record that passes the decoder, and so comes to the program's retries.
+var (
+	emptyObjectFault = readableInputFault(cell.EmptyObject, readsJSON, func(*play.Player, int) ([]byte, string) { return []byte("{}"), "{}" })
+	unstorableFault  = readableInputFault(cell.Unstorable, storesJSON, unstorableLike)
+)
+
+func readsJSON(profile *cell.Profile) bool {
+	return profile.HasJSONInput && profile.Has(cell.NeedsInput)
+}
+
+func storesJSON(profile *cell.Profile) bool { return readsJSON(profile) && writesToDatabase(profile) }
+
+// readableInputFault is badInputFault for a record that a correct program may also accept. That may rightly change what it does with later
+// records, as when one more order takes the last item. So the record first comes alone, and among good ones only if it is not accepted.
+// valueLike returns its value, and Recording.BadRecord.
+func readableInputFault(name string, applies func(*cell.Profile) bool, valueLike func(p *play.Player, input int) ([]byte, string)) *Fault {
+	f := badInputFault(name, nil)
+	f.Applies, f.AtRequest, f.MayGiveUp, f.BlockNote = applies, nil, true, note.AnyBlock
+	f.Parts = func(c cell.Cell) []cell.Cell {
+		return []cell.Cell{c.WithFault(c.API, c.Phase, cell.Garbage)}
+	}
+	cells := f.Cells
+	f.Cells = func(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
+		if !applies(profile) {
+			return nil, nil
+		}
+		return cells(profile)
+	}
+	f.Script = func(p *play.Player) {
+		next, end := placeOfBadRecord(p.Base, 2) // the first record may create what the others need
+		value, description := valueLike(p, next)
+		bad := play.BadRecord(p.Spec, next, value)
+		p.Rec.BadRecord = description
+		p.Begin()
+		p.FeedCalmly(next - 1)
+		p.Rec.Accepted = p.TryAlone(bad, next)
+		if !p.Rec.Accepted {
+			p.FeedAround(end, bad, next)
+		}
+		p.Finish()
+	}
+	return f
+}
+
+// maxChanges is the number of new values that a report shows.
+const maxChanges = 8
+
+// unstorableLike copies an input record, or another of its topic if it is no JSON object.
+func unstorableLike(p *play.Player, input int) (value []byte, description string) {
+	in := p.Spec.Input
+	samples := in.JSONObjects(in.Index.Input(input).Topic)
+	model := samples[0]
+	if in.IsJSONObject(input) {
+		model = in.Records[input].Value
+	}
+	rejectsZero := slices.ContainsFunc(p.Base.Profile.Calls, func(c cell.Calls) bool { return c.Kind.RejectsZeroByte() })
+	value, changes := unstorable.Copy(model, samples, rejectsZero)
+	description = "a copy of an input record" // whose other fields may have secrets
+	if len(changes) > 0 {
+		description += ", with " + strings.Join(text.FirstFew(changes, maxChanges), ", ")
+	}
+	return value, description
+}

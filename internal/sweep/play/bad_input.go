@@ -1,0 +1,95 @@
+package play
+
+import (
+	"slices"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/pace"
+	"github.com/fencepostmq/fencepost/internal/sweep/stage"
+)
+
+// This file feeds the bad record of a cell to a service.
+
+// TryAlone feeds a bad record to the partition of an input record. It reports whether the program accepts it: an ordinary output
+// changes, and no call fails.
+func (p *Player) TryAlone(bad compare.Record, like int) (isAccepted bool) {
+	if p.Failed() {
+		return false
+	}
+	before, hasFailed := p.ordinaryOutputs(), p.watchFailures()
+	p.Stage.Input.FeedExtra(bad, like, p.Trial.Fault, cell.BadRecords[p.Trial.Fault])
+	p.Reach()
+	v := p.awaitRestOr(hasFailed)
+	if p.Failed() || hasFailed(v) {
+		return false
+	}
+	return !slices.Equal(before, p.ordinaryOutputs())
+}
+
+// FeedAround feeds the input up to end, with a bad record before the record next.
+//
+// It leaves a good record of that partition for a later poll. A program may drop a poll without a commit and read on. It then looks
+// blocked, until the commit of a later record passes the dropped ones.
+func (p *Player) FeedAround(end int, bad compare.Record, next int) {
+	if p.Failed() {
+		return
+	}
+	in, together := p.Stage.Input, end
+	if p.Base.Profile.Overwritten == nil { // otherwise the records from end on come later anyway
+		for _, input := range p.Base.Effective {
+			if input > next && in.Locations()[input].Partition == in.Locations()[next].Partition {
+				together = input
+			}
+		}
+	}
+	hasFailed, work := p.watchFailures(), p.watchWork()
+	in.FeedAround(together, bad, next, p.Trial.Fault, cell.BadRecords[p.Trial.Fault])
+	p.Reach()
+	if in.Fed() >= end {
+		return
+	}
+	p.awaitRestOr(func(v *stage.Snapshot) bool {
+		if v.Settled || hasFailed(v) {
+			return true
+		}
+		if !p.Has(pace.NextWave, v) {
+			return false
+		}
+		hasWorked, isKnown := work(v)
+		return hasWorked && isKnown
+	})
+}
+
+// awaitRestOr waits until the program rests, or until done reports true. It has a limit, because a program that retries may never rest.
+func (p *Player) awaitRestOr(done func(*stage.Snapshot) bool) *stage.Snapshot {
+	p.clock.restart()
+	defer p.clock.restart()
+	limit := min(p.Base.Pace.StallTime(p.Spec.Timers, true), p.clock.limit/2)
+	return p.AwaitFor(limit, func(v *stage.Snapshot) bool { return done(v) || p.Has(pace.Rested, v) })
+}
+
+// watchFailures returns a function that reports whether the program has since exited, read a record again, or got a new error for a call.
+func (p *Player) watchFailures() func(*stage.Snapshot) bool {
+	acts := p.Stage.Kafka.Trace.Acts
+	seen, restarts := len(acts()), p.Rec.Restarts
+	return func(v *stage.Snapshot) bool {
+		hasExited := p.Rec.Restarts > restarts && p.Rec.ExitCode != 0
+		return hasExited || v.HasReadAgain() || slices.ContainsFunc(acts()[seen:], p.Base.IsNewFailure)
+	}
+}
+
+// ordinaryOutputs returns the compared outputs apart from dead letters, sorted.
+func (p *Player) ordinaryOutputs() (all []string) {
+	outputs, reference := p.lookNow(), p.Base.Reference
+	for _, sink := range reference.Sinks() {
+		if sink.Method == compare.NotAtAll || reference.MayTakeDeadLetters(sink.Name) {
+			continue
+		}
+		for _, r := range outputs[sink.Name] {
+			all = append(all, sink.Name+"\n"+string(r.Value))
+		}
+	}
+	slices.Sort(all)
+	return all
+}
