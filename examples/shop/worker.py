@@ -7,6 +7,9 @@ import sys
 import psycopg
 from confluent_kafka import Consumer
 
+# The SQLSTATEs of errors that are temporary, such as a deadlock, or would fail every event, such as a missing table.
+MUST_WAIT = ("08", "25006", "28", "40", "42", "53", "55", "57")
+
 
 def main() -> None:
     db = psycopg.connect(os.environ["DATABASE_URL"], autocommit=True)
@@ -29,11 +32,15 @@ def main() -> None:
             continue
         try:
             order = json.loads(message.value() or b"")
-        except ValueError as error:  # otherwise one bad event would stop all later ones
-            print("skipping an event:", error, file=sys.stderr)
-        else:
             # An event may come twice: from the relay, or after a restart of the worker.
             db.execute("insert into shipments values (%s) on conflict do nothing", (order["ref"],))
+        except Exception as error:
+            if db.broken:
+                raise  # The next start reads the event again.
+            if isinstance(error, psycopg.Error) and (error.sqlstate or "").startswith(MUST_WAIT):
+                raise
+            print("setting an event aside:", repr(error), file=sys.stderr)
+            db.execute("insert into dead_letters values (%s)", (message.value(),))
         consumer.commit(message=message, asynchronous=False)
 
 

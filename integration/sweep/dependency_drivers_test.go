@@ -26,7 +26,7 @@ func TestDrivers(t *testing.T) {
 	spring, pg := springDriver(t, "postgresql", "BEGIN", "select", "select", "insert", "update", "COMMIT"), servertest.StartPostgres(t)
 	t.Run("wrong/spring's default error handler", func(t *testing.T) {
 		r := spring.with("--patient=false").sweep(t, spring.dependency(newBilling(t, pg)), "--only", "SPRING_DATASOURCE_URL/before/outage")
-		wantFinding(t, r, cell.Lost, "o-02", "DefaultErrorHandler has a BackOff")
+		wantFinding(t, r, cell.Lost, "o-02", "recipes#springs-error-handler")
 	})
 	testDrivers(t, pg, map[string]driver{
 		"psycopg":          psycopg,

@@ -19,8 +19,8 @@ func logsAtEnd(entry string) change {
 // The saved service has given a record up in an outage.
 func TestAdviceAfterOutage(t *testing.T) {
 	checkDecisions(t, recordedSweep{design: "sql-patient", bug: "gives-up", schema: billing}, map[string]decisionCase{
-		"what is temporary":          {nil, cell.Lost, true, "Retry what is temporary"},
-		"what can never work":        {nil, cell.Lost, true, "Set aside what can never work"},
+		"what is temporary":          {nil, cell.Lost, true, "only for an error that is known to be temporary"},
+		"any other error":            {nil, cell.Lost, true, "Set the record aside after a few attempts"},
 		"a shutdown":                 {nil, cell.Lost, true, "On a shutdown, leave the retries without a commit"},
 		"a missing topic in the log": {[]change{logsAtEnd("dead letter: [3] Unknown Topic Or Partition")}, cell.Lost, true, "add --topic NAME"},
 		"another error in the log":   {[]change{logsAtEnd("unknown customer")}, cell.Lost, true, "to do: an outage outlasts"},

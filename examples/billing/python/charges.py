@@ -3,6 +3,7 @@
 python3 charges.py
 """
 
+import http.client
 import json
 import os
 import signal
@@ -14,49 +15,50 @@ import urllib.request
 from confluent_kafka import Consumer, KafkaError, Message, Producer
 
 BROKERS = os.environ["KAFKA_BOOTSTRAP_SERVERS"]
+CHARGES_URL = os.environ["PAYMENTS_URL"] + "/charges"
 dead_letters = Producer({"bootstrap.servers": BROKERS, "enable.idempotence": True})
 stopping = threading.Event()
 
 
-class BadRecordError(Exception):
-    """No retry can make the record work."""
-
-
 def charge(value: bytes) -> None:
-    try:
-        key = json.loads(value)["id"]  # A charge that is repeated with the same key counts once.
-        request = urllib.request.Request(os.environ["PAYMENTS_URL"] + "/charges", value, {"Idempotency-Key": key})
-        urllib.request.urlopen(request, timeout=5).close()
-    except (ValueError, TypeError, KeyError) as error:
-        raise BadRecordError(error) from error
-    except urllib.error.HTTPError as error:
-        if error.code in (400, 422):
-            raise BadRecordError(error) from error
-        raise
+    key = json.loads(value)["id"]  # A charge that is repeated with the same key counts once.
+    request = urllib.request.Request(CHARGES_URL, value, {"Idempotency-Key": key})
+    urllib.request.urlopen(request, timeout=5).close()
 
 
-def set_aside(message: Message) -> None:
+def set_aside(message: Message) -> bool:
+    """Returns whether the dead letter is stored."""
     results: list[KafkaError | None] = []
     dead_letters.produce(
         "orders.dead-letters", message.value(), message.key(), on_delivery=lambda error, _: results.append(error)
     )
     dead_letters.flush()
     if results != [None]:
-        raise OSError(f"the dead letter is not stored: {results}")
+        print("the dead letter is not stored:", results, file=sys.stderr)
+    return results == [None]
+
+
+def must_wait(error: Exception) -> bool:
+    """Returns whether the error is known to be temporary, or would fail every record."""
+    if isinstance(error, urllib.error.HTTPError):
+        return error.code in (401, 403, 408, 429, 502, 503, 504)
+    return isinstance(error, (OSError, http.client.HTTPException))  # There was no whole response.
 
 
 def handle(message: Message) -> bool:
     """Returns whether the record is done, and may be committed."""
-    pause = 0.1
+    pause, attempts_left = 0.1, 3
     while True:
-        try:
+        if attempts_left > 0:
             try:
                 charge(message.value() or b"")
-            except BadRecordError:
-                set_aside(message)  # It raises an error unless the dead letter is stored.
+                return True
+            except Exception as error:
+                print("the charge failed:", repr(error), file=sys.stderr)
+                if not must_wait(error):
+                    attempts_left -= 1
+        elif set_aside(message):
             return True
-        except Exception as error:  # What is not known to be the record's fault is temporary.
-            print("will retry:", error, file=sys.stderr)
         if stopping.wait(pause):
             return False  # The next start reads the record again.
         pause = min(2 * pause, 2)

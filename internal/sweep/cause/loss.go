@@ -246,7 +246,7 @@ func GivesUp(r *recording.Recording, until float64) *Cause {
 		Advice: "an outage outlasts a few attempts, so do not commit the record after the last one",
 	}
 	if attempts%springAttempts == 0 {
-		c.Advice += ". Spring Kafka skips a record after ten attempts, unless its DefaultErrorHandler has a BackOff without a limit or a DeadLetterPublishingRecoverer"
+		c.Advice += ". Spring Kafka skips a record after ten attempts by default: copy the DefaultErrorHandler and the deserializer of fencepost docs recipes#springs-error-handler"
 	}
 	return c
 }

@@ -15,10 +15,11 @@ import (
 // This file has the advice for a consumer whose work on a record has failed.
 
 // failureRule is the advice for a failed record. Never give only a part of it.
-// A program that retries every error stops for ever at one bad record. A program that leaves its retries at a shutdown may commit the record.
+// A program that retries every unknown error stops for ever at one bad record. A program that leaves its retries at a shutdown may commit the record.
 // The rule does not say "write a dead letter", because the program may do that already.
-const failureRule = "Retry what is temporary, such as a lost connection, with a backoff and without a limit, or exit. " +
-	"Set aside what can never work, such as a record that is empty, unreadable or rejected as invalid, and commit it once it is stored as a dead letter. " +
+const failureRule = "Retry with a backoff and without a limit, or exit, only for an error that is known to be temporary (a lost connection, a deadlock), " +
+	"an error that would fail every record (status 401), or a failed dead letter. " +
+	"Set the record aside after a few attempts with any other error, and commit it once it is stored as a dead letter. " +
 	"On a shutdown, leave the retries without a commit. See fencepost docs bugs#a-handler-for-failures"
 
 // CallsForRetry reports whether a consumer cures the mistake with a retry or an exit.
@@ -38,7 +39,7 @@ func AdviceForBlocked(r *recording.Recording, b *baseline.Baseline) string {
 	if advice := missingTopic(r, b, r.StartOfFault(), math.Inf(1)); advice != "" {
 		return advice
 	}
-	return "set aside a record that can never work, and go on; see fencepost docs bugs#a-handler-for-failures"
+	return "set aside a record that fails a few times, unless its error is known to be temporary or would fail every record; see fencepost docs bugs#a-handler-for-failures"
 }
 
 // AdviceForMissingTopic returns the advice for a loss if the program has tried a topic in vain, after a failure, or "".
