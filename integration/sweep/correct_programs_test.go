@@ -41,10 +41,10 @@ var correctPrograms = []struct {
 	}},
 
 	{"position", tier.EndToEnd, "it has no group, and keeps its position in a file", func(t *testing.T) {
-		wantServiceOutcomes(t, sweepService(t, nil, "position", ""), 7, blockedAtBadRecords)
+		wantServiceOutcomes(t, sweepService(t, nil, "position", ""), 8, blockedAtBadRecords)
 	}},
 	{"queue", tier.EndToEnd, "it is in a share group, and its next poll acknowledges its records", func(t *testing.T) {
-		wantServiceOutcomes(t, sweepService(t, nil, "queue", ""), 11, blockedAtBadRecords)
+		wantServiceOutcomes(t, sweepService(t, nil, "queue", ""), 12, blockedAtBadRecords)
 	}},
 	{"totals", tier.EndToEnd, "it never commits, and sums all its input again after each start", func(t *testing.T) {
 		wantServiceOutcomes(t, sweepService(t, nil, "totals", ""), 10, map[string]cell.Outcome{resentCell: cell.Duplicated})

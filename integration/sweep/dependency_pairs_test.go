@@ -77,7 +77,7 @@ func wantFinding(t *testing.T, r result.Result, outcome cell.Outcome, words ...s
 	t.Errorf("want %s with %q, got:\n%s", outcome, words, strings.Join(found, "\n\n"))
 }
 
-var badRecords = []string{"tombstone", "garbage"}
+var badRecords = []string{"tombstone", "garbage", "empty-object", "unstorable"}
 
 // wantPass fails unless the sweep has passed, and has reached each cell at a call. Each cell that it has reached must be exactly once, or have
 // an outcome that others lists for its fault.

@@ -163,7 +163,7 @@ func TestServiceBugs(t *testing.T) {
 		{"timer", "does-not-flush", "produce/before/overtaken/first", nil, cell.Lost, "o-01", "only after the output is acknowledged"},
 		{"ledger", "commits-first", "offset_commit/after/ahead/first", nil, cell.Lost, "o-02", "only after the effect is stored"}, // at o-01, --effects still fails
 		{"batch", "skips-the-rest", "input/before/tombstone/first", nil, cell.Lost, "o-02", "go on with the rest of the batch"},
-		{"batch", "skips-the-rest", "input/before/garbage/first", nil, cell.Lost, "o-12", "go on with the rest of the batch"},
+		{"batch", "skips-the-rest", "input/before/garbage/first", nil, cell.Lost, "o-11", "go on with the rest of the batch"},
 		{"token", "skips-without-token", "start/before/disturb/first", disturb, cell.Lost, "o-01", "do not commit past a record"},
 		{"forward", "retries-later", "produce/before/fatal/first", []string{"--ordered"}, cell.Reordered, "o-01", "hold the later records of its key back"},
 		{"reminder", "timers-in-memory", "offset_commit/after/kill/first", []string{"--wait", "5s"}, cell.Lost, "o-01", "only after the output is acknowledged"},
@@ -222,9 +222,9 @@ func TestRightServices(t *testing.T) {
 		cells        int
 		others       map[string]cell.Outcome // than exactly once
 	}{
-		{"an idempotent effect", "ledger", append(only("*", "aborted"), disturb...), 17, blockedAtBadRecords},
+		{"an idempotent effect", "ledger", append(only("*", "aborted"), disturb...), 18, blockedAtBadRecords},
 		{"a buffer", "buffer", only("rebalance", "sigterm"), 2, nil},
-		{"transactions", "txn", []string{"--topic", "orders:3"}, 28, blockedAndResent},
+		{"transactions", "txn", []string{"--topic", "orders:3"}, 29, blockedAndResent},
 		{"idempotence and a dead letter topic", "guarded", append(only("fatal", "outage", "disconnect", "crash", "move"), threeBrokers...), 8,
 			map[string]cell.Outcome{"produce/before/fatal/first": cell.Moved}},
 		{"at least once", "relay", append(only("produce/*/kill/first", "produce/after/kill/last"), "--expect", "at-least-once"), 3,

@@ -99,7 +99,7 @@ export interface SweepOptions extends Pick<Options, 'faults' | 'brokers' | 'seed
   expect?: 'exactly-once' | 'at-least-once' | `${string}=${string}` | string[] | Record<string, 'exactly-once' | 'at-least-once'>
   /** Whether the order of each key is compared. */
   ordered?: boolean
-  /** Notes that fail the sweep, such as `blocked`. Others are warnings. */
+  /** Notes that fail the sweep, such as `any-block`. Others are warnings. */
   forbid?: string | string[]
   /** Whether the sweep ends at the first cell that breaks. */
   failFast?: boolean

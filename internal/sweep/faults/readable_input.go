@@ -40,7 +40,7 @@ func readableInputFault(name string, applies func(*cell.Profile) bool, valueLike
 		return cells(profile)
 	}
 	f.Script = func(p *play.Player) {
-		next, end := placeOfBadRecord(p.Base, 2) // the first record may create what the others need
+		next, end := placeOfBadRecord(p.Base, 2) // one record precedes even the lone copy, because it may create a row that the others need
 		value, description := valueLike(p, next)
 		bad := play.BadRecord(p.Spec, next, value)
 		p.Rec.BadRecord = description

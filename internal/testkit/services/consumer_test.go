@@ -198,8 +198,8 @@ func (c *consumer) leave() {
 	c.send(&kmsg.LeaveGroupRequest{Version: 2, Group: c.group, MemberID: c.member}, requestTimeout)
 }
 
-// parse reports whether a record is an order.
+// parse reports whether a record is an order. An empty object lacks the fields of one.
 func (s style) parse(r *kgo.Record) (o order, ok bool) {
 	err := s.decode(r.Value, &o)
-	return o, err == nil
+	return o, err == nil && string(r.Value) != "{}"
 }

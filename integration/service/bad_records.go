@@ -1,0 +1,53 @@
+package main
+
+import (
+	"encoding/json"
+	"log"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+// sql-validates checks each order, and stores a poll in one transaction. If the database rejects that, it stores the orders one by one.
+// Its bugs: exits-if-incomplete, exits-if-rejected, and drops-poll, which reads on without a commit.
+func init() { designs["sql-validates"] = storeValidPolls }
+
+func storeValidPolls() {
+	database = open("DATABASE_URL")
+	client := newClient(consumerOptions(), kgo.DisableAutoCommit())
+	for {
+		records := client.PollFetches(ctx).Records()
+		inserts := validInserts(records)
+		err := transact(inserts...)
+		switch {
+		case !isDataException(err), bug == "exits-if-rejected":
+			check(err)
+		case bug == "drops-poll":
+			continue
+		default:
+			for _, insert := range inserts {
+				if err := insert.run(); !isDataException(err) {
+					check(err)
+				}
+			}
+		}
+		check(client.CommitRecords(ctx, records...))
+	}
+}
+
+func validInserts(records []*kgo.Record) (inserts []statement) {
+	for _, r := range records {
+		var o struct {
+			ID    string
+			Cents int32 // as Java's int
+		}
+		switch err := json.Unmarshal(r.Value, &o); {
+		case err != nil:
+			log.Print(err)
+		case o.ID != "":
+			inserts = append(inserts, statement{"INSERT INTO inbox (order_id) VALUES ($1) ON CONFLICT DO NOTHING", o.ID})
+		case bug == "exits-if-incomplete":
+			check(errIncomplete)
+		}
+	}
+	return inserts
+}
