@@ -90,7 +90,7 @@ func Calibrate(s *spec.Spec, program spec.ProgramKind, a, b *recording.Recording
 		Pace: pace.Pace{
 			Startup: max(x.Startup, y.Startup), Silence: max(x.Silence, y.Silence), CommitLag: max(a.Trace.CommitLag, b.Trace.CommitLag),
 			Commits: a.Survey.Settled && b.Survey.Settled && len(a.Trace.Commits) > 0, Behind: max(x.Behind, y.Behind),
-			Stubborn: x.Stubborn || y.Stubborn, Spins: x.Spins && y.Spins,
+			Stubborn: x.Stubborn || y.Stubborn, Spins: x.Spins && y.Spins, NeedsRecord: x.NeedsRecord || y.NeedsRecord,
 		},
 	}
 	for _, address := range b.Survey.OtherServers {
@@ -193,7 +193,11 @@ func (b *Baseline) setReference(x, y *recording.Recording) error {
 		return err
 	}
 	b.Reference, b.Effective = reference, reference.Effective()
-	if i, _ := slices.BinarySearch(b.Effective, b.Spec.Input.Lead); i < len(b.Effective) { // faults come after the lead
+	lead := b.Spec.Input.Lead
+	if b.Pace.NeedsRecord {
+		lead = max(lead, 1)
+	}
+	if i, _ := slices.BinarySearch(b.Effective, lead); i < len(b.Effective) { // faults come after the lead
 		b.Effective = b.Effective[i:]
 	}
 	b.Outputs, b.Trivia = b.describeOutputs(x), triviaOf(x)

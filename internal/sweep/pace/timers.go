@@ -84,6 +84,8 @@ type Pace struct {
 	Behind    int64         `json:",omitempty"` // the offsets that it leaves uncommitted
 	Stubborn  bool          // it ignores SIGTERM
 	Spins     bool          `json:",omitempty"` // it computes also when it has no work
+
+	NeedsRecord bool `json:",omitempty"` // it reads its input only once that has a record
 }
 
 // Patience returns a time to wait, or more if the program is slow.

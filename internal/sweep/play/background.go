@@ -42,7 +42,7 @@ var Idle = surveying(func(p *Player) {
 	if p.Spec.LearnsReadiness() {
 		p.learnHabits(func() string { return "" })
 	} else {
-		p.awaitReady()
+		p.awaitReady(func() {})
 	}
 	if p.Failed() || len(survey.Unknown) > 0 && p.Spec.Topics == nil {
 		return

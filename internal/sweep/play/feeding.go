@@ -31,6 +31,13 @@ func (p *Player) feedAllButLast() {
 	}
 }
 
+// feedForStart feeds the first record to a program that does not begin to read without one.
+func (p *Player) feedForStart() {
+	if p.Base.Pace.NeedsRecord {
+		p.Stage.Input.Feed(1)
+	}
+}
+
 // FeedLead feeds all topics but the last, if they are fed in order: each after the program has handled the one before.
 func (p *Player) FeedLead() {
 	in := p.Spec.Input

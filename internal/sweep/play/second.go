@@ -135,6 +135,7 @@ func assignments(v *stage.Snapshot) (n int) {
 // StartBoth starts the program together with a second instance.
 func (p *Player) StartBoth() {
 	p.clock.start()
+	p.feedForStart()
 	p.startProcesses()
 	p.Stage.Second.Start()
 }

@@ -20,11 +20,47 @@ import (
 
 // This file says why a program fails without faults.
 
-// awaitReady waits until the program reads its input for the first time, for as long as it is busy or logs something new.
-func (p *Player) awaitReady() {
+// awaitReady waits until the program reads its input for the first time. It calls beforeInput once the program has started.
+// A program that has connected and does not read gets the first record, because it may poll the end offset until its topic has one.
+func (p *Player) awaitReady(beforeInput func()) {
+	s := p.Stage
+	v, connected := p.awaitFirstRead()
+	var idle time.Duration // that the program has waited for that record
+	needsRecord := v.Connected && !v.Ready && s.Input.Fed() == 0
+	if needsRecord {
+		p.Rec.Ending, p.Rec.Detail, p.Rec.Failing = recording.Completed, "", nil // --timeout may have ended the wait
+		p.clock.restart()
+		beforeInput()
+		s.Input.Feed(1)
+		idle = time.Since(connected)
+		v, _ = p.awaitFirstRead()
+	}
+	started, _, _ := s.Reader.Times()
+	switch {
+	case v.Ready && v.Connected && p.Rec.Ending != recording.TimedOut:
+		p.meter.pace.Startup = time.Since(started)
+		if needsRecord {
+			p.meter.pace.Startup, p.meter.pace.NeedsRecord = max(time.Since(started)-idle, time.Since(s.Input.FedAt())), true
+		} else {
+			beforeInput()
+		}
+	case !p.Failed():
+		s.Fail(p.notReady(s.Snapshot(), time.Since(started).Round(time.Second)))
+	}
+}
+
+// awaitFirstRead waits for as long as the program does not read, and is busy or logs something new. It also returns when the program has connected.
+func (p *Player) awaitFirstRead() (v *stage.Snapshot, connected time.Time) {
 	s := p.Stage
 	waited := time.Now() // when it last had a reason to wait
-	v := p.Await(func(v *stage.Snapshot) bool {
+	connected = waited
+	v = p.Await(func(v *stage.Snapshot) bool {
+		if !v.Connected {
+			connected = time.Now()
+		}
+		if p.Base.Pace.NeedsRecord && s.Input.Fed() == 0 { // an earlier run has shown that it would wait for ever
+			return time.Since(connected) >= p.Spec.Timers.Quiet
+		}
 		busy, known := s.Reader.LastSign()
 		if !known || v.Joining > 0 {
 			waited = time.Now()
@@ -33,15 +69,12 @@ func (p *Player) awaitReady() {
 		at.Start.SinceSign = min(time.Since(busy), time.Since(waited))
 		return p.next(at) == pace.Done
 	})
+	p.hasEnded(recording.TimedOut) // the caller has a better error
+
 	if !v.Ready && !p.Failed() { // on a busy machine, the snapshot that has ended the wait may be seconds old
 		v = s.Snapshot()
 	}
-	started, _, _ := s.Reader.Times()
-	if v.Ready && v.Connected {
-		p.meter.pace.Startup = time.Since(started)
-	} else if !p.Failed() || p.hasEnded(recording.TimedOut) {
-		s.Fail(p.notReady(s.Snapshot(), time.Since(started).Round(time.Second)))
-	}
+	return v, connected
 }
 
 // notReady says why the program does not read its input.

@@ -34,6 +34,7 @@ func (p *Player) endStart() {
 // Begin starts the program, and waits until it reads its input. Without input, it waits for the first request.
 func (p *Player) Begin() {
 	p.clock.start()
+	p.feedForStart()
 	p.startProcesses()
 	p.AwaitGoal(pace.Reading)
 	p.FeedLead()

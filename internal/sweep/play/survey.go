@@ -118,12 +118,11 @@ func (p *Player) beginSurvey() {
 	p.Rec.Survey = &recording.Survey{}
 	p.clock.start()
 	p.startProcesses()
-	if p.awaitReady(); p.Failed() {
-		return
-	}
-	s.RaiseSequences() // the program may have created its tables
-	p.learnPolls(p.Spec.Input.Len() > 0 && s.Input.Fed() == 0)
-	p.lookBeforeInput()
+	p.awaitReady(func() {
+		s.RaiseSequences() // the program may have created its tables
+		p.learnPolls(p.Spec.Input.Len() > 0 && s.Input.Fed() == 0)
+		p.lookBeforeInput()
+	})
 	p.FeedLead()
 }
 

@@ -59,6 +59,9 @@ func newService(p *proc, start int) *service {
 
 func (s *service) main() {
 	s.sleep(s.Startup)
+	for s.NeedsRecord && !s.hasInput() {
+		s.sleep(fetchWait)
+	}
 	s.connectClients()
 	running, ended := len(s.others), signal{}
 	for _, other := range s.others {
