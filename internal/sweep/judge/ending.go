@@ -9,6 +9,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/cause"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
@@ -74,7 +75,7 @@ func firstFailure(r *recording.Recording, b *baseline.Baseline) string {
 // commitsBehindWork reports whether the process that seemed to stall had made all writes, and had then committed a lower offset.
 func commitsBehindWork(r *recording.Recording) bool {
 	commits := slices.Concat(r.Trace.Commits, r.Trace.Rewinds)
-	stop := slices.IndexFunc(r.Acts, func(a trace.Act) bool { return a.Kind == trace.Stopped && a.Fault == "" })
+	stop := slices.IndexFunc(r.Acts, isStopWithoutFault)
 	if stop < 0 || r.Failing != nil || len(r.Acts) >= trace.MaxActs {
 		return false
 	}
@@ -112,6 +113,9 @@ func stalled(r *recording.Recording, isStrict bool, wait time.Duration) Problem 
 		Outcome: cell.Stalled, Breaks: isStrict,
 		Text: fmt.Sprintf("the program ran on and did nothing for %s, until it was started again", r.Stalled.Round(time.Second)),
 	}
+	if hasSkippedRecord(r) {
+		p.Text = "the program skipped a record whose write had failed, and wrote it only after it was started again"
+	}
 	if r.Failing != nil {
 		p.Text = "the program did not get on until it was started again: " + r.Failing.String()
 	} else if r.GotError() {
@@ -119,6 +123,22 @@ func stalled(r *recording.Recording, isStrict bool, wait time.Duration) Problem 
 	}
 	return p
 }
+
+// hasSkippedRecord reports whether the process that seemed to stall had left a failed write behind, and made that write for later records.
+func hasSkippedRecord(r *recording.Recording) bool {
+	stop := slices.IndexFunc(r.Acts, isStopWithoutFault)
+	writes := lists.Filter(r.Acts[:max(0, stop)], func(a trace.Act) bool { return a.Writes && len(a.Inputs) > 0 })
+	first := slices.IndexFunc(writes, func(a trace.Act) bool { return a.Fault != "" && !a.Applied })
+	if first < 0 {
+		return false
+	}
+	failed := writes[first]
+	later := lists.Filter(writes[first:], func(a trace.Act) bool { return a.Applied && a.Topic == failed.Topic && a.Shape == failed.Shape })
+	isRetry := func(a trace.Act) bool { return slices.Contains(a.Inputs, failed.Inputs[0]) }
+	return len(later) > 0 && !slices.ContainsFunc(later, isRetry)
+}
+
+func isStopWithoutFault(a trace.Act) bool { return a.Kind == trace.Stopped && a.Fault == "" }
 
 // hungAtError is the problem of a program that keeps getting one error. It has no advice, because more time does not help, and only the
 // program's author knows what does.

@@ -58,6 +58,7 @@ func TestRules(t *testing.T) {
 		{"it reads the body", "STORE/before/response/1", design{HasResponse: true, Works: timedBatches, BatchSize: 4, FlushAfter: 5 * s, Key: true}, cell.ExactlyOnce, false, ""},
 		{"a retry from memory", "STORE/before/cut/1", design{OnFailure: retriesAside, RetryAfter: 3 * s, Key: true}, cell.Lost, true, "after a kill, a restart, a silence of 5s and SIGTERM"},
 
+		{"a skip without commits", "produce/before/fatal", design{Sink: toTopic, Commits: never, OnFailure: skipsFailure, AtLeastOnce: true}, cell.Duplicated, false, "skipped a record"},
 		{"a relay that is stuck", "fatal", design{Sink: toOutbox, RelayEvery: s / 2, OnFailure: staysStuck, Key: true}, cell.Stalled, false, ""},
 		{"the same with rows that stay", "fatal", design{Sink: toMarkedOutbox, RelayEvery: s / 2, OnFailure: staysStuck, Key: true}, cell.Stalled, false, ""},
 		{"a relay that never gets its turn", "garbage", design{Sink: toOutbox, RelayEvery: 2 * s, OnBad: exitsAtBad, Key: true}, cell.Blocked, false, `wait in table "outbox"`},
