@@ -375,7 +375,7 @@ func (e *Evidence) atDependency() phrase.Clauses {
 
 // offerIgnore suggests --ignore for a field or a table that may differ on purpose, which only the user knows. The clause is empty if the flag is no remedy.
 func (e *Evidence) offerIgnore() phrase.Clause {
-	if e.IsOverwritten() || e.IsRetriedLate {
+	if e.IsWrittenLate || e.IsRetriedLate {
 		return phrase.Clause{} // an old value has replaced a newer one
 	}
 	if e.IsLoss() {

@@ -1,6 +1,7 @@
 package cause
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -39,6 +40,8 @@ type Evidence struct {
 	Shown compare.Kind
 	// IsRetriedLate says that the retry of the record has overwritten the newer records that the finding names.
 	IsRetriedLate bool
+	// IsWrittenLate says that an instance has written the wrong value after its pause, and no single amount explains it.
+	IsWrittenLate bool
 }
 
 // NewEvidence chooses one input record of a finding, and gathers what has happened to it. run has the acts of the recording, and may be nil.
@@ -77,7 +80,34 @@ func NewEvidence(r *recording.Recording, run *story.Run, b *baseline.Baseline, f
 	if f.Kind == compare.Duplicated && e.siblings != nil && isHandledAsUsual { // the duplicate is of another record with that id
 		return &beforeGuess
 	}
+	e.IsWrittenLate = e.isWrittenLate()
+	if e.Shown == compare.Duplicated {
+		e.findRepeatInRow(run)
+	}
 	return e
+}
+
+// findRepeatInRow chooses a repeated record that names the first wrong row, if the chosen one does not. A repeated poll damages several rows.
+func (e *Evidence) findRepeatInRow(run *story.Run) {
+	index, row := e.Base.Spec.Input.Index, e.Finding.Subjects[0]
+	word := cmp.Or(row.RowWord, row.Name)
+	if index.Mentions(e.record, word) {
+		return
+	}
+	for input := range min(len(e.Rec.Fed), MaxSuspects) {
+		if !wasFed(e.Rec.Fed[input]) || !index.Mentions(input, word) {
+			continue
+		}
+		if path, usual := e.follow(run, input); isWrittenMoreOften(path, usual) {
+			e.record, e.Path, e.Usual = input, path, usual
+			e.findDeliveriesAndCommit()
+			return
+		}
+	}
+}
+
+func isWrittenMoreOften(path, usual *story.Path) bool {
+	return path.Written() > usual.Written() && usual.Written() > 0
 }
 
 func newEvidence(r *recording.Recording, b *baseline.Baseline, f *compare.Finding) *Evidence {
@@ -107,7 +137,7 @@ func (e *Evidence) isAimedAt(input int) bool {
 
 // findDeliveriesAndCommit fills in what the broker has seen of the chosen record.
 func (e *Evidence) findDeliveriesAndCommit() {
-	e.Input = &e.Rec.Fed[e.record]
+	e.Input, e.Commit, e.GotBy = &e.Rec.Fed[e.record], nil, nil
 	t, partition, offset := &e.Rec.Trace, e.Input.Partition, e.Input.Offset
 	in := t.Inputs[partition]
 	e.Reread = in.WasRepeated(offset)
@@ -214,14 +244,13 @@ func (e *Evidence) findWriter(run *story.Run) {
 	}
 	for _, input := range suspects {
 		path, usual := e.follow(run, input)
-		written, usually := path.Written(), usual.Written()
-		if written > usually && usually > 0 {
+		if isWrittenMoreOften(path, usual) {
 			e.record, e.Shown = input, compare.Duplicated
 			return
 		}
 		// A path may lack a write only because the write has no id, so a loss needs a second sign.
 		fitsAmount := input == e.record
-		if written < usually && (fitsAmount || path.Has((*story.Step).FailedAtSink)) {
+		if path.Written() < usual.Written() && (fitsAmount || path.Has((*story.Step).FailedAtSink)) {
 			e.record, e.Shown = input, compare.Lost
 			return
 		}
@@ -296,7 +325,22 @@ func failsBeforeWrite(path *story.Path) bool {
 }
 
 // IsOverwritten reports whether an instance has written the record after its pause, over the value of a later record.
-func (e *Evidence) IsOverwritten() bool {
+func (e *Evidence) IsOverwritten() bool { return e.IsWrittenLate && !e.IsAppliedAgain() }
+
+// IsAppliedAgain reports whether an amount was added or subtracted twice.
+func (e *Evidence) IsAppliedAgain() bool {
+	if e.Finding.Kind != compare.WrongValue {
+		return false
+	}
+	s := e.Finding.Subjects[0]
+	if e.Base.Spec.Input.Index.HasWord(s.Got) {
+		return false // a stale write stores the amount of its own record
+	}
+	// A deposit can be repeated in a balance that falls. But a stale write also leaves a stock too high, as if orders were lost.
+	return s.Overshoots || s.Excess > 0 && s.Means != compare.Lost
+}
+
+func (e *Evidence) isWrittenLate() bool {
 	if e.Finding.Kind != compare.WrongValue || e.Path.ByResumed() == nil {
 		return false
 	}

@@ -91,16 +91,18 @@ type Subject struct {
 	Stale     *Stale // nil unless the snapshots name the record; it may then have a Field with its values
 
 	// Only a wrong value has these.
-	Field     string
-	Row       string // the words between the field and its values, such as ` of "cem"`
-	Values    string // the rest of Detail
-	Role      Role
-	Got, Want string       // "" for null
-	Excess    int          // 1 if an amount is too high, and -1 if it is too low
-	Means     Kind         // Lost or Duplicated, if the amounts of the input explain the difference so
-	IsOwn     bool         // the field is in an output of the record; otherwise the record only fits the difference
-	IsOfInput bool         // see Links.IsOfInput
-	excess    *excessOfSum // nil unless the amount seems to have records twice
+	Field      string
+	Row        string // the words between the field and its values, such as ` of "cem"`
+	Values     string // the rest of Detail
+	Role       Role
+	Got, Want  string       // "" for null
+	Excess     int          // 1 if an amount is too high, and -1 if it is too low
+	Overshoots bool         // the amount has moved further than without faults, up or down
+	RowWord    string       // see values.rowWord
+	Means      Kind         // Lost or Duplicated, if the amounts of the input explain the difference so
+	IsOwn      bool         // the field is in an output of the record; otherwise the record only fits the difference
+	IsOfInput  bool         // see Links.IsOfInput
+	excess     *excessOfSum // nil unless the amount seems to have records twice
 }
 
 // A Finding is one kind of difference in one sink.

@@ -21,6 +21,7 @@ type values struct {
 	identity []Column                    // that tell the rows apart; with none, all rows are one group
 	amounts  []Column
 	states   []Column // that are not numeric; see isState
+	texts    []Column // that are not numeric, and neither identity nor state
 	changed  []string // the groups that the input changes
 	early    groups   // before the input
 	want     groups
@@ -98,6 +99,8 @@ func expectValues(x *Index, clock Clock, columns []Column, early, a, b []Record)
 		case !c.Numeric:
 			if v.isState(c, other) {
 				v.states = append(v.states, c)
+			} else {
+				v.texts = append(v.texts, c)
 			}
 		case isConstantCounter(c, early, a, v.isOfRareRecords()): // such as a count of deliveries, which a fault may raise
 		case clock.areTimes(v.changesOf(c)): // Unix timestamps
@@ -295,6 +298,25 @@ func (v *values) namesOf(id string) []string {
 	return slices.DeleteFunc(strings.Split(id, ", "), func(word string) bool { return len(v.records.having([]string{word})) == 0 })
 }
 
+// rowWord returns a word outside the identity by which the input names a row, or "".
+// For example, a row of stock has the id 1 and the item bolt, and orders have only the item.
+func (v *values) rowWord(id string) string {
+	for _, c := range v.texts {
+		word, _ := v.want.text(id, c)
+		if len(v.records[strings.ToLower(string(word))]) == 0 {
+			continue
+		}
+		sharesWord := func(other string) bool {
+			text, _ := v.want.text(other, c)
+			return other != id && bytes.Equal(text, word)
+		}
+		if !slices.ContainsFunc(v.changed, sharesWord) {
+			return string(word)
+		}
+	}
+	return ""
+}
+
 // inputWith returns the only input record that has the words of an identity and more words, or NoInput.
 func (v *values) inputWith(id string, more ...string) int {
 	inputs := v.records.having(append(v.namesOf(id), more...))
@@ -334,11 +356,12 @@ func (v *values) explain(f *Finding, dead *SideOutputs) {
 		want, _ := parseNumber(s.Want)
 		excess := got.Sub(got, want)
 		change := new(big.Rat).Sub(want, v.early.sum(s.Name, Column{Name: s.Field})) // by the whole input, without faults
+		s.Overshoots, s.RowWord = excess.Sign() == change.Sign(), v.rowWord(s.Name)
 		// If the balance of cem is off by 437, look for the only record with both cem and 437.
 		s.Input = v.inputWith(s.Name, format(new(big.Rat).Abs(excess)))
 		switch {
 		case s.Input == NoInput || change.Sign() == 0:
-		case excess.Sign() == change.Sign():
+		case s.Overshoots:
 			s.Means = Duplicated
 		default:
 			s.Means = Lost

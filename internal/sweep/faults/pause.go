@@ -119,10 +119,11 @@ func causeOfZombie(e *cause.Evidence) *cause.Cause {
 		c := staleWrite("a deleted row is back in "+sink+", because the paused instance went on and wrote it", "bring back a deleted row")
 		c.Advice = rejectWrites + "keep a deleted row with a mark and a version, and let each write check that version"
 		return c
-	case e.IsOverwritten(), e.Reread && isSharedValueWrong(e):
+	case e.IsWrittenLate, e.Reread && isSharedValueWrong(e):
 		c := staleWrite("another value in "+sink+", after both instances had handled the input", "overwrite a newer value")
-		if isAddedAgain(e) {
+		if e.IsAppliedAgain() {
 			c.Mistake, c.Reach = cause.RepeatsWork, cause.AtThisFault
+			c.Advice = rejectWrites + "with a unique constraint on the id of the record, in the transaction that changes the amount"
 		}
 		return c
 	case e.IsRepeat() && e.Reread && mayHaveReachedBoth(e):
@@ -150,16 +151,6 @@ func mayHaveReachedBoth(e *cause.Evidence) bool {
 	}
 	isOfSecond := func(life int) bool { return e.Rec.Trace.Lives[life].Instance == trace.SecondInstance }
 	return len(e.GotBy) > 1 && slices.ContainsFunc(e.GotBy, isOfSecond)
-}
-
-// isAddedAgain reports whether an amount was added twice: it has grown, and no input record has the new value.
-// A stale write would have stored the amount of its own record instead.
-func isAddedAgain(e *cause.Evidence) bool {
-	if e.Finding.Kind != compare.WrongValue {
-		return false
-	}
-	s := e.Finding.Subjects[0]
-	return s.Excess > 0 && !e.Base.Spec.Input.Index.HasWord(s.Got)
 }
 
 // wasWrittenBeforeResume reports whether the second instance has written the record, and the first has written to the same output afterwards.

@@ -107,11 +107,42 @@ func NotesOfResent(r *recording.Recording, b *baseline.Baseline) []note.Note {
 	return []note.Note{note.OfSecondEffect(changedSinks(effects))}
 }
 
-// ProblemsOfResent finds the sinks that a copy leaves alone before a restart, and changes after it.
-func ProblemsOfResent(r *recording.Recording, b *baseline.Baseline) (all []Problem) {
+// ProblemsOfResent returns what is wrong after the copies, or else what they leave open.
+func ProblemsOfResent(r *recording.Recording, b *baseline.Baseline) []Problem {
 	if why := whyBlockedByCopy(r); why != "" {
 		return []Problem{{Outcome: cell.Blocked, Text: "a record that is sent again blocks its partition: " + why}}
 	}
+	if all := problemsAfterRestart(r, b); len(all) > 0 {
+		return all
+	}
+	if r.Resent == nil || r.Ending != recording.Completed || len(NotesOfResent(r, b)) > 0 {
+		return nil
+	}
+	return doubtsAboutKeys(r, b)
+}
+
+// doubtsAboutKeys finds the sinks that have stored a copy under another key. That is wrong in a ledger, and right in an archive of deliveries.
+func doubtsAboutKeys(r *recording.Recording, b *baseline.Baseline) (all []Problem) {
+	for _, sink := range b.Reference.Sinks() {
+		if !b.ForbidsDuplicatesIn(sink.Name) {
+			continue
+		}
+		key := b.Reference.KeyOfRepeat(sink.Name, r.Outputs)
+		if key == "" {
+			continue
+		}
+		all = append(all, Problem{
+			Outcome: cell.Undecided, IsExempt: true, Sink: phrase.UserName(sink.Name),
+			Text: fmt.Sprintf("an event that is sent again is in %s again, with another value of %s; the sweep cannot tell a duplicate from a log of deliveries",
+				phrase.SinkName(sink.Name), compare.FieldName(sink.Name, key)),
+			Advice: fmt.Sprintf("if %s must have each event once, make its key from the event and not from the offset; if it logs each delivery, change nothing", phrase.SinkName(sink.Name)),
+		})
+	}
+	return all
+}
+
+// problemsAfterRestart finds the sinks that a copy leaves alone before a restart, and changes after it.
+func problemsAfterRestart(r *recording.Recording, b *baseline.Baseline) (all []Problem) {
 	if r.Resent == nil || r.Resent.AfterRestart == nil || r.Outputs == nil || r.Ending != recording.Completed {
 		return nil
 	}

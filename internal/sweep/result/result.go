@@ -12,6 +12,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/faults"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge"
+	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/spec"
@@ -166,7 +167,7 @@ func (r *Result) Conclude(b *baseline.Baseline, left []cell.Untried, forbidden [
 		}
 	}
 	r.Undecided = countUndecided(r.Cells)
-	if n := countUndecided(strict); n > 0 && slices.Contains(forbidden, note.Undecided) {
+	if n := countUndecided(lists.Filter(strict, hasAvoidableDoubt)); n > 0 && slices.Contains(forbidden, note.Undecided) {
 		all = append(all, note.Note{Name: note.Undecided, Text: text.Plural(n, "cell is undecided", "cells are undecided")})
 	}
 	if slices.Contains(forbidden, note.Moved) {
@@ -181,6 +182,11 @@ func (r *Result) Conclude(b *baseline.Baseline, left []cell.Untried, forbidden [
 		r.Cells[i].markForbiddenBlock(forbidden)
 	}
 	r.Notes = append(r.Notes[:0], judge.LimitDiffers(r.Notes)...)
+}
+
+// hasAvoidableDoubt reports whether --forbid undecided applies to a cell.
+func hasAvoidableDoubt(c CellResult) bool {
+	return !slices.ContainsFunc(c.Problems, func(p judge.Problem) bool { return p.IsExempt })
 }
 
 func countUndecided(cells []CellResult) (n int) {

@@ -1,0 +1,30 @@
+package sweep_test
+
+import (
+	"testing"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/note"
+)
+
+var deliveries = recordedSweep{
+	design: "deliveries", input: "orders-12.jsonl", schema: "stock.sql", only: list{"resent"}, outcome: cell.Undecided,
+	says: list{"another value of deliveries.source", "cannot tell"},
+}
+
+func TestSavedStock(t *testing.T) {
+	t.Parallel()
+	checkSweeps(t, []recordedSweep{deliveries, {
+		design: "subtracts", input: "orders-12.jsonl", schema: billing + " stock.sql", only: list{"fetch/after/pause"}, outcome: cell.Duplicated,
+		says: list{"has 1 bug", "repeats work", `is 973, and 978 without faults: orders "o-01"`},
+	}})
+}
+
+func TestArchiveOfDeliveriesPasses(t *testing.T) {
+	program, all := deliveries.load(t)
+	r := judge(t, program, all)
+	r.Conclude(calibrate(t, program, all), nil, list{note.Resent, note.Undecided})
+	if !r.Passed() || r.Undecided != 1 {
+		t.Errorf("%d cells are undecided, with the notes %v; want one, and a pass", r.Undecided, r.Notes)
+	}
+}
