@@ -103,8 +103,8 @@ func (s *session) start(l stage.Launch) (play.Broker, error) {
 			return nil, err
 		}
 		s.mu.Lock()
-		isUsed := slices.ContainsFunc(b.Addrs(), func(address string) bool { return s.used[address] })
-		for _, address := range b.Addrs() {
+		isUsed := slices.ContainsFunc(stage.PortsOf(b), func(address string) bool { return s.used[address] })
+		for _, address := range stage.PortsOf(b) {
 			s.used[address] = true
 		}
 		s.mu.Unlock()

@@ -267,7 +267,6 @@ func (p *Player) Note(kind trace.Kind, format string, args ...any) {
 type Broker interface {
 	stage.Broker
 	Seed() uint64
-	Addrs() []string
 	Workload() cell.Workload
 	ExpectWorkload(cell.Workload)
 	Verdict(ctx context.Context, q ...verdict.Query) (verdict.Report, error)

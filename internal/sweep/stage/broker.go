@@ -111,6 +111,9 @@ func internalsOf(b Broker) *Internals {
 	}
 }
 
+// PortsOf returns the addresses at which a broker listens. A broker in memory has none.
+func PortsOf(b Broker) []string { return server.Of(b).Host.Addrs() }
+
 // A Launch says how the broker of one run has to start.
 type Launch struct {
 	Run    string   // replaces {run} in the names of topics
