@@ -8,7 +8,7 @@ import psycopg
 from confluent_kafka import Consumer
 
 # The SQLSTATEs of errors that are temporary, such as a deadlock, or would fail every event, such as a missing table.
-MUST_WAIT = ("08", "25006", "28", "40", "42", "53", "55", "57")
+MUST_WAIT = ("08", "25006", "28", "40", "53", "55", "57", "42501", "42P01", "42703")
 
 
 def main() -> None:

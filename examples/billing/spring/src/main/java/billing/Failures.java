@@ -28,9 +28,10 @@ class Failures {
   /** Reports whether the error is known to be temporary, or would fail every record. */
   static boolean mustWait(Throwable error) {
     if (error instanceof SQLException sql) {
-      // 08 connection, 25006 read-only, 28 login, 40 deadlock, 42 table or grant, 53 resources, 55 lock, 57 shutdown.
+      // 08 connection, 25006 read-only, 28 login, 40 deadlock, 53 resources, 55 lock, 57 shutdown.
+      // Of class 42, take only a missing grant, table or column, because it also has a value of the wrong type.
       // Errors of the connection pool may have no SQLSTATE.
-      return sql.getSQLState() == null || sql.getSQLState().matches("(08|25006|28|40|42|53|55|57).*");
+      return sql.getSQLState() == null || sql.getSQLState().matches("(08|25006|28|40|53|55|57|42501|42P01|42703|42S).*");
     }
     if (error instanceof RetriableException) {
       return true;
