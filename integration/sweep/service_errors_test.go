@@ -98,7 +98,7 @@ func TestServiceInterrupted(t *testing.T) {
 			args := slices.Concat([]string{"sweep", "--setup", "touch {dir}/log; tail -f {dir}/log &", "--teardown", "echo {run} >>" + runs, "--report", junit}, flagsOf(t, "ledger"),
 				[]string{"--", "sh", "-c", `"$@"; true`, "sh"}, program)
 			p := commandtest.Start(t, []string{"TMPDIR=" + temp}, "", commandtest.Path(t), args...)
-			p.Find(t, &p.Stderr, `\[ 1/14\]`)
+			p.Find(t, &p.Stderr, `\[ 1/15\]`)
 			if code := p.Signal(t, s); code != 1 || !strings.Contains(p.Stderr.String(), "interrupted after") {
 				t.Errorf("exit code %d", code)
 			}

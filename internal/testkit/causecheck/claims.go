@@ -118,6 +118,8 @@ var causes = []claim{
 	says(`committed while the program exited after a failure`, ofCommit(func(r record, c trace.Commit) bool {
 		return r.failuresBefore(c) != nil && r.Life(c.Life).End == lifecycle.Exited
 	})),
+	says(`the bad record is \{\}`, func(e *evidence) bool { return e.Cell.Fault == cell.EmptyObject && e.Reached }),
+	says(`the bad record is a copy of an input record[^;]*`, func(e *evidence) bool { return e.Cell.Fault == cell.Unstorable && e.Reached }),
 	says(`committed together with a bad record`, ofCommit(func(r record, c trace.Commit) bool {
 		return r.has(between(0, c.Seconds), func(a trace.Act) bool { // a bad record is fetched, and is not of the input
 			for p, got := range a.Ranges {
