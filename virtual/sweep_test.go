@@ -149,7 +149,7 @@ var sweeps = map[string]struct {
 	"a large record": { // the client would give up after 600 retries
 		produce: threeOrders(func(ctx context.Context, client *kgo.Client, order string) error {
 			return sendOnce(ctx, client, strings.Repeat(order, 100_000))
-		}, givesUp, kgo.MetadataMinAge(10*time.Millisecond), kgo.RetryBackoffFn(func(int) time.Duration { return 200 * time.Millisecond })),
+		}, givesUp, kgo.ProducerBatchCompression(kgo.NoCompression()), kgo.MetadataMinAge(10*time.Millisecond), kgo.RetryBackoffFn(func(int) time.Duration { return 200 * time.Millisecond })),
 		only: []string{"produce/after/long-outage"}, passes: true, want: []string{"not tried: a send that the client gives up", "smaller records"},
 	},
 

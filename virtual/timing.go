@@ -38,4 +38,4 @@ func limitOf(c ended.Cell, s *settings, base *result) time.Duration {
 const realLimit = 20 * time.Second
 
 // maxOutageBytes keeps a long outage within realLimit. For example, a client with a backoff of 10 ms compresses a record of 800 KB for each retry.
-const maxOutageBytes = 128 << 20
+const maxOutageBytes = 64 << 20
