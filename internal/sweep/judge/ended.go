@@ -17,18 +17,7 @@ import (
 // It has two sources: the verdict about the Kafka requests, and the comparison of the outputs with those without faults.
 func judgeEnded(decision *Decision, r *recording.Recording, b *baseline.Baseline, rules *Rules) {
 	end := ended.End{Code: r.ExitCode, Hung: r.Ending == recording.TimedOut, Reached: r.Reached, NoProduce: r.NoProduce, SentAgain: r.SentAgain}
-	var ofOutputs []Problem
-	if b.Reference != nil {
-		ofOutputs = Explain(decision, r, b, rules, b.Reference.Compare(r.Outputs), nil)
-	}
-	if end.Failed() { // the user knows that records may be missing, so only duplicates count
-		ofOutputs = slices.DeleteFunc(ofOutputs, func(p Problem) bool { return p.Outcome != cell.Duplicated })
-	}
-	for i, p := range ofOutputs {
-		if ended.IsTopicOutage(r.Cell) && p.Outcome != cell.Duplicated { // see ended.Decide
-			ofOutputs[i].Breaks = false
-		}
-	}
+	ofOutputs := problemsOfOutputs(decision, r, b, rules, end)
 
 	v := r.Verdict
 	if end.Failed() {
@@ -86,6 +75,23 @@ func judgeEnded(decision *Decision, r *recording.Recording, b *baseline.Baseline
 	if short, ok := ended.NotTimedOut(r.Cell, end, outcome, verdict.LibraryOf(r.HitSoftware, r.HitClient)); ok {
 		decision.TooShort = &short
 	}
+}
+
+// problemsOfOutputs compares the outputs of a program that ends with those without faults.
+func problemsOfOutputs(decision *Decision, r *recording.Recording, b *baseline.Baseline, rules *Rules, end ended.End) []Problem {
+	if b.Reference == nil {
+		return nil
+	}
+	all := Explain(decision, r, b, rules, b.Reference.Compare(r.Outputs), nil)
+	if end.Failed() { // the user knows that records may be missing, so only duplicates count
+		all = slices.DeleteFunc(all, func(p Problem) bool { return p.Outcome != cell.Duplicated })
+	}
+	for i, p := range all {
+		if ended.IsTopicOutage(r.Cell) && p.Outcome != cell.Duplicated { // see ended.Decide
+			all[i].Breaks = false
+		}
+	}
+	return all
 }
 
 func adviceOnHang(r *recording.Recording, b *baseline.Baseline) string {
