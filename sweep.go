@@ -139,7 +139,10 @@ func runCell[T SweepT[T]](t T, c *sweepConfig, w Workload, at Cell, test func(t 
 	if ended.IsLenient(at) || len(c.Allow) > 0 {
 		v, _ := b.Verdict(context.Background(), Query{Wait: server.Of(b).Config.VerdictWait, Final: true})
 		outcome, breaks := ended.Judge(at, ended.End{Reached: true}, &v, server.Of(b).Journal.Criteria().Expect)
-		if !breaks || c.Allows(at, outcome, &v) {
+		if !breaks && ended.IsLenient(at) {
+			return
+		}
+		if breaks && c.Allows(at, outcome, &v) {
 			return
 		}
 	}
