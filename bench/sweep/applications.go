@@ -69,11 +69,15 @@ func springFlags(database *url.URL, dir string) ([]string, error) {
 	if err := command("jar", "--create", "--file", jar, "--manifest", manifest, "--main-class", "shop.Shop", "-C", filepath.Join(built, "classes"), "."); err != nil {
 		return nil, err
 	}
-	password, _ := database.User.Password()
-	login := url.Values{"user": {database.User.Username()}, "password": {password}}
 	program := "java -jar " + jar + " --spring.kafka.bootstrap-servers={brokers} "
 	return []string{
-		"--requests", "integration/testdata/orders.http", "--dependency", "SPRING_DATASOURCE_URL=jdbc:postgresql://" + database.Host + database.Path + "?" + login.Encode(),
+		"--requests", "integration/testdata/orders.http", "--dependency", springDatasource(database),
 		"--process", "api=" + program + "--server.address=127.0.0.1 --server.port={port:web}", "--process", "worker=" + program + "--spring.main.web-application-type=none",
 	}, nil
+}
+
+func springDatasource(database *url.URL) string {
+	password, _ := database.User.Password()
+	login := url.Values{"user": {database.User.Username()}, "password": {password}}
+	return "SPRING_DATASOURCE_URL=jdbc:postgresql://" + database.Host + database.Path + "?" + login.Encode()
 }

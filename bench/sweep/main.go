@@ -40,6 +40,7 @@ var (
 	earlier = flag.String("earlier", "", "the binary of an earlier release")
 	server  = flag.String("shop", "", "the URL of a PostgreSQL server")
 	spring  = flag.Bool("spring", false, "measure only the Spring Boot application; it needs -shop")
+	boot    = flag.Bool("boot", false, "measure only the Spring Boot jar that examples/install billing-spring builds; it needs -shop and -earlier")
 	quick   = flag.Bool("quick", false, "measure only quick sweeps of the shop and of its worker; it needs -shop and -earlier")
 )
 
@@ -51,8 +52,8 @@ func main() {
 }
 
 func run() error {
-	if *quick && (*server == "" || *earlier == "") {
-		return errors.New("-quick needs -shop and -earlier")
+	if (*quick || *boot) && (*server == "" || *earlier == "") {
+		return errors.New("-quick and -boot need -shop and -earlier")
 	}
 	dir, err := os.MkdirTemp("", "fencepost-bench-")
 	if err != nil {
@@ -65,6 +66,8 @@ func run() error {
 	t, schema := table{dir: dir, binary: filepath.Join(dir, "fencepost")}, "examples/shop/schema.sql"
 	if *spring {
 		schema = "integration/service/api.sql"
+	} else if *boot {
+		schema = "examples/billing/spring/schema.sql"
 	}
 	var database *url.URL
 	if *server != "" || *spring {
@@ -83,6 +86,8 @@ func run() error {
 	switch {
 	case *spring:
 		round = func() { t.addSpring(database) }
+	case *boot:
+		round = func() { t.addBootJar(database) }
 	case *quick:
 		keyless, drop, err := createDatabase(*server, "keyless", schema)
 		if err != nil {
