@@ -52,3 +52,19 @@ func TestCheaperStarts(t *testing.T) {
 		})
 	}
 }
+
+// TestInitTunesStarts has a stand-in for a JVM, which may reject the options.
+func TestInitTunesStarts(t *testing.T) {
+	program := service(t, "relay", "")[1]
+	t.Parallel()
+	for name, check := range map[string]string{
+		"it needs them":   `case $JAVA_TOOL_OPTIONS in *AtExit*) exit 1 ;; *TieredStopAtLevel*) ;; *) exit 1; esac`,
+		"it rejects them": `case $JAVA_TOOL_OPTIONS in *TieredStopAtLevel*) echo Picked up JAVA_TOOL_OPTIONS; exit 1; esac`,
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			output, _ := inProject(t, t.TempDir(), "init", "--", "sh", "-c", check+`; exec "$0" relay "$FENCEPOST_DIR"`, program)
+			wantMatches(t, output, `\nREADY`)
+		})
+	}
+}

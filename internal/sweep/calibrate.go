@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"sync"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
@@ -19,10 +20,11 @@ import (
 
 // A calibrator runs a program without faults.
 type calibrator struct {
-	at       play.Setting
-	serially bool
-	recorded func(*recording.Recording) // may be nil
-	notice   func(string)
+	at         play.Setting
+	serially   bool
+	checksJars bool                       // see withCommand
+	recorded   func(*recording.Recording) // may be nil
+	notice     func(string)
 	// newHeadStart is nil if nothing may begin early. Then so is head.
 	newHeadStart func() *headStart
 	head         *headStart
@@ -88,17 +90,9 @@ func (c calibrator) run(ctx context.Context) (*baseline.Baseline, error) {
 		c.head.close()
 	}
 	c.at.Baseline = &baseline.Baseline{Spec: s, Program: spec.Ends}
-	if s.Managed() {
-		a, b, err := c.playTwo(ctx, play.EndsWithoutFaults, play.EndsWithoutFaults)
-		if err != nil {
-			return nil, err
-		}
-		return baseline.Calibrate(s, spec.Ends, a, b)
-	}
-	a, err := c.play(ctx, play.EndsWithoutFaults, cell.Trial{})
-	b := a
-	if err == nil && !a.Survey.Criteria.Identity.Empty() {
-		b, err = c.play(ctx, play.EndsWithoutFaults, cell.Trial{})
+	a, b, err := c.playToEnd(ctx)
+	if err == nil && c.checksJars && c.at.Tuning.HasExtractedJar() {
+		err = c.compareExtracted(ctx, a, b)
 	}
 	if err != nil {
 		return nil, err
@@ -106,7 +100,47 @@ func (c calibrator) run(ctx context.Context) (*baseline.Baseline, error) {
 	return baseline.Calibrate(s, spec.Ends, a, b)
 }
 
-func (c calibrator) play(ctx context.Context, script *play.Script, t cell.Trial) (*recording.Recording, error) {
+// playToEnd returns the same run twice if no second one is needed.
+func (c calibrator) playToEnd(ctx context.Context) (a, b *recording.Recording, err error) {
+	if c.at.Spec.Managed() {
+		return c.playTwo(ctx, play.EndsWithoutFaults, play.EndsWithoutFaults)
+	}
+	a, err = c.withCommand().play(ctx, play.EndsWithoutFaults, cell.Trial{})
+	if err != nil || a.Survey.Criteria.Identity.Empty() {
+		return a, a, err
+	}
+	b, err = c.play(ctx, play.EndsWithoutFaults, cell.Trial{})
+	return a, b, err
+}
+
+// compareExtracted counts the records of a program that ends, because its outputs may not be compared.
+func (c calibrator) compareExtracted(ctx context.Context, given, extracted *recording.Recording) (err error) {
+	if extracted == given {
+		extracted, err = c.play(ctx, play.EndsWithoutFaults, cell.Trial{})
+	}
+	if err == nil && !maps.Equal(given.Survey.Workload.Records, extracted.Survey.Workload.Records) {
+		return errors.New("the extracted jar writes another number of records")
+	}
+	return err
+}
+
+// withCommand returns a calibrator for the first runs. They keep the user's command, so that a run with an extracted jar has to agree with them.
+func (c calibrator) withCommand() calibrator {
+	c.at.KeepsCommand = c.checksJars
+	return c
+}
+
+// A commandError is from a run with the user's command.
+type commandError struct{ error }
+
+func (e commandError) Unwrap() error { return e.error }
+
+func (c calibrator) play(ctx context.Context, script *play.Script, t cell.Trial) (_ *recording.Recording, err error) {
+	defer func() {
+		if err != nil && c.at.KeepsCommand {
+			err = commandError{err}
+		}
+	}()
 	t.Purpose = cell.Learn
 	r, err := c.playRun(ctx, runner.Run{At: c.at, Script: script, Trial: t})
 	switch {
@@ -148,7 +182,7 @@ func (c calibrator) playTwo(ctx context.Context, first, second *play.Script) (a,
 	if !c.serially {
 		wg.Go(playSecond)
 	}
-	if a, err = c.play(ctx, first, cell.Trial{}); c.serially && (err != nil || a.Ending == recording.Exited) {
+	if a, err = c.withCommand().play(ctx, first, cell.Trial{}); c.serially && (err != nil || a.Ending == recording.Exited) {
 		return a, a, err
 	} else if c.serially {
 		playSecond()
@@ -170,7 +204,7 @@ func (c calibrator) learn(ctx context.Context, script *play.Script) (*spec.Spec,
 	s := *c.at.Spec
 	for {
 		c.at.Spec, c.at.Baseline = &s, &baseline.Baseline{Spec: &s, Program: s.PresumedKind()}
-		r, err := c.play(ctx, script, cell.Trial{})
+		r, err := c.withCommand().play(ctx, script, cell.Trial{})
 		if err != nil {
 			return nil, nil, err
 		}

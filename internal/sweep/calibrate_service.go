@@ -113,6 +113,9 @@ func (c calibrator) learnRecords(ctx context.Context, a, b *recording.Recording,
 		base.LearnDelay(runs.snapshots, runs.stepwise)
 	}
 	runs.addTo(base, a)
+	if runs.probe != nil && c.at.Tuning.HasArchive() { // the probe has started as cheaply as a cell will, and the first run has not
+		base.Cost.CPU = min(base.Cost.CPU, runs.probe.Survey.Usage.CPU)
+	}
 	return base, runs, nil
 }
 

@@ -15,6 +15,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/runner"
 	"github.com/fencepostmq/fencepost/internal/sweep/spec"
+	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 )
 
 // A Start is what a program does when it is started without input.
@@ -50,6 +51,9 @@ func StartOnce(ctx context.Context, o Options, warn func(string)) (*Start, error
 	if err != nil {
 		return nil, err
 	}
+	if !o.PlainStarts {
+		s.tuning, _ = stage.NewTuning(false) // without a directory for it, the start is plain
+	}
 	s.spec.WatchOriginals(ctx, func(string) {})
 	defer func() {
 		for _, warning := range s.spec.Originals.End() {
@@ -62,11 +66,16 @@ func StartOnce(ctx context.Context, o Options, warn func(string)) (*Start, error
 	start, before := &Start{}, process.ListeningPorts()
 	r := &recording.Recording{}
 	if run.Err() == nil {
-		at := play.Setting{Spec: s.spec, Baseline: &baseline.Baseline{Spec: s.spec, Program: spec.Service}, Start: s.start}
+		at := play.Setting{Spec: s.spec, Baseline: &baseline.Baseline{Spec: s.spec, Program: spec.Service}, Start: s.start, Tuning: s.tuning}
 		script := play.FirstStart(func() {
 			start.NewPorts = lists.Filter(process.ListeningPorts(), func(port uint16) bool { return !slices.Contains(before, port) })
 		})
-		r, err = s.runner.Play(run, runner.Run{At: at, Script: script, Trial: cell.Trial{Purpose: cell.Learn}})
+		once := runner.Run{At: at, Script: script, Trial: cell.Trial{Purpose: cell.Learn}}
+		r, err = s.runner.Play(run, once)
+		if run.Err() == nil && s.tuning.Retreat() != "" { // a JVM has failed, perhaps because of our options
+			once.At.Tuning = nil
+			r, err = s.runner.Play(run, once)
+		}
 	}
 	if ctx.Err() != nil {
 		return nil, ctx.Err()

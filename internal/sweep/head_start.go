@@ -52,6 +52,7 @@ const waitingRuns = 2
 func (h *headStart) makeRoom(guess *baseline.Baseline) (runs int, gap time.Duration) {
 	switch {
 	case h.isAbandoned():
+	case h.session.tuning.HasUntriedArchive(): // see tryArchives
 	case !guess.Spec.HasOnlyCopies():
 	case guess.Profile.Upstream:
 	case len(guess.Survey.OtherServers) > 0: // the sweep may not know yet that one is a database

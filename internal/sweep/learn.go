@@ -41,16 +41,23 @@ func (s *session) learn(ctx context.Context) (*baseline.Baseline, error) {
 // calibrateTuned is calibrate with cheaper starts. If a JVM fails with them, it tries again with fewer settings.
 func (s *session) calibrateTuned(ctx context.Context) (b *baseline.Baseline, err error) {
 	if !s.options.PlainStarts {
-		s.tuning.Close()                // that of runs which a hold has ended
-		s.tuning, _ = stage.NewTuning() // without a directory for it, starts are plain
+		s.tuning.Close()                    // that of runs which a hold has ended
+		s.tuning, _ = stage.NewTuning(true) // without a directory for it, starts are plain
 	}
 	for {
+		s.checksJars = true
 		b, err = s.calibrate(ctx)
+		s.checksJars = false
 		if err == nil && !s.options.List && s.tuning.HasUntriedArchive() {
 			return s.tryArchives(ctx, b)
 		}
 		if err == nil || ctx.Err() != nil {
 			return b, err
+		}
+		if s.tuning.HasExtractedJar() && mayBeDueToExtraction(err) {
+			s.tuning.DropExtractedJars()
+			s.notice("a run with the extracted Spring Boot jar has failed or differs, so the sweep begins again with your command" + plainStartsHint)
+			continue
 		}
 		dropped := s.tuning.Retreat()
 		if dropped == "" {
@@ -58,6 +65,12 @@ func (s *session) calibrateTuned(ctx context.Context) (b *baseline.Baseline, err
 		}
 		s.notice("a JVM has failed, so the sweep begins again without " + dropped + plainStartsHint)
 	}
+}
+
+func mayBeDueToExtraction(err error) bool {
+	_, isOfCommand := errors.AsType[commandError](err)
+	_, isOfBoth := errors.AsType[baseline.NoEffectError](err)
+	return !isOfCommand && !isOfBoth
 }
 
 const plainStartsHint = "; --plain-starts saves this attempt"
@@ -111,6 +124,7 @@ func (s *session) calibrateInOrder(ctx context.Context) (*baseline.Baseline, err
 func (s *session) calibrateWith(ctx context.Context, spec *spec.Spec) (*baseline.Baseline, error) {
 	c := calibrator{at: s.setting(spec, nil), serially: s.options.fixedParallel(spec) == 1, notice: s.notice, recorded: s.options.Recorded}
 	c.playRun, c.at.KeepsSnapshots = s.runner.Play, s.options.keepsSnapshots
+	c.checksJars = s.checksJars
 	if s.beginsEarly && !c.serially {
 		c.newHeadStart = s.newHeadStart
 	}

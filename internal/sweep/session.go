@@ -24,6 +24,7 @@ type session struct {
 	ctx         context.Context // ends at a fatal error, too
 	runner      *runner.Runner
 	beginsEarly bool       // the runs without faults may have a head start
+	checksJars  bool       // see calibrator.withCommand
 	head        *headStart // the last one, or nil
 
 	mu   sync.Mutex

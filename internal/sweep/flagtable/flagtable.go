@@ -105,7 +105,7 @@ func (v *Values) Flags() []Flag {
 		{Name: "wait", Group: Speed, Field: &v.Wait, Single: true, Usage: "wait this long for late outputs"},
 		{Name: "timeout", Group: Speed, Field: &v.Timeout, Single: true, Usage: "limit the time of each run (default: 3m for a service or an application, and 1m in a sweep of a program that ends, without its waits for a dropped or delayed response)"},
 		{Name: "abort-transactions", Group: Speed, Field: &v.AbortTransactions, Single: true, Usage: "abort a killed program's transactions at once"},
-		{Name: "plain-starts", Group: Speed, Field: &v.PlainStarts, Usage: "do not set JAVA_TOOL_OPTIONS and NODE_COMPILE_CACHE, with which a JVM and Node start faster"},
+		{Name: "plain-starts", Group: Speed, Field: &v.PlainStarts, Usage: "do not speed up starts: set no JAVA_TOOL_OPTIONS or NODE_COMPILE_CACHE, and extract no jar"},
 
 		{Name: "ordered", Field: new(bool)},
 		{Name: "schema", Field: new([]string), Path: afterSchema},

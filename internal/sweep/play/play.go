@@ -56,6 +56,8 @@ type Setting struct {
 	AwaitHold func(context.Context)
 	// KeepsSnapshots puts the outputs at each snapshot into the recording, so that a test can save them. That takes much memory.
 	KeepsSnapshots bool
+	// KeepsCommand starts the user's jar, also if Tuning has extracted it.
+	KeepsCommand bool
 
 	Stdout, Stderr io.Writer // get the output of a single run
 }
@@ -155,7 +157,7 @@ const anyPort = "127.0.0.1:0"
 func (p *Player) config(at Setting) *stage.Config {
 	s, t := at.Spec, p.Trial
 	c := &stage.Config{
-		Name: p.Rec.Name, Members: s.Members, Dir: s.Dir, Managed: s.Managed(), Env: s.Env, FileEnv: s.FileEnv, Tuning: at.Tuning,
+		Name: p.Rec.Name, Members: s.Members, Dir: s.Dir, Managed: s.Managed(), Env: s.Env, FileEnv: s.FileEnv, Tuning: at.Tuning, KeepsCommand: at.KeepsCommand,
 		Together: s.Listen != "", SharesPorts: s.RequestFile != nil && len(s.Members) > 1, Target: t.Process, Habits: s.Habits, Patience: at.Baseline.Pace.StallTime(s.Timers, false),
 		KeepsActs: len(s.Inputs) > 0 || s.RequestFile != nil || len(s.Processes) > 0,
 		Setup:     s.Setup, Teardown: s.Teardown, Effects: s.Effects, Signal: s.Signal, Templates: s.TemplateFiles, NumbersInstances: s.Instances > 0,

@@ -43,6 +43,7 @@ var FindPoints = surveying(func(p *Player) {
 		}
 	}
 	p.Rec.Survey.LacksActs = !isWhole
+	p.Rec.Survey.Usage = p.Stage.Measure()
 })
 
 // takePoints takes the calls since some marks for those of a record, and reports whether they are enough.

@@ -69,7 +69,8 @@ func (c *Commands) program(in *Instance) (all []process.Command) {
 			output := io.MultiWriter(&c.output, &in.log, c.log.Stream("", now))
 			cmd.Stdout, cmd.Stderr = output, output
 		}
-		tuned, env := c.config.Tuning.begin(m.Name, cmd.Args, cmd.Env)
+		keepsNestedJars := c.useExtractedJar(&cmd, m.Args)
+		tuned, env := c.config.Tuning.begin(m.Name, cmd.Args, cmd.Env, keepsNestedJars)
 		if tuned != nil {
 			output := io.MultiWriter(cmd.Stdout, tuned)
 			cmd.Env, cmd.Stdout, cmd.Stderr, in.tuned = env, output, output, append(in.tuned, tuned)

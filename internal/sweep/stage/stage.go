@@ -30,6 +30,8 @@ type Config struct {
 	FileEnv []string // NAME=VALUE, unless the run sets that variable
 	Tuning  *Tuning  // nil with Stdout or Stderr
 
+	KeepsCommand bool // Tuning changes only the environment
+
 	Together    bool                   // the processes share one address of the broker, and so start and end as one instance
 	SharesPorts bool                   // a second instance has ports of its own only for the names that no other process gets
 	Target      string                 // the process that faults hit; "" for the first

@@ -25,6 +25,8 @@ const (
 
 	quickCompiler = "-XX:TieredStopAtLevel=1" // no collector is set, because two of them stop a JVM
 	quietArchive  = "-Xlog:cds=off -Xlog:cds+dynamic=off"
+
+	directoryError = "non-empty directory in paths" // a JVM then writes no archive, and exits with 1
 )
 
 // savingTime returns how long a JVM may take to write its archive. It grows with the time that the JVM has run, because on a busy machine both are slow.
@@ -34,29 +36,38 @@ func savingTime(life time.Duration) time.Duration {
 
 // A Tuning has the settings that the runs of a sweep share. A nil one sets nothing. It is safe for concurrent use.
 type Tuning struct {
-	dir string
+	dir           string
+	hasManyStarts bool
 
-	mu         sync.Mutex
-	isOff      bool
-	records    bool              // starts may write an archive
-	claimed    map[string]bool   // the processes of which a start has been asked for an archive
-	archives   map[string]string // the complete ones, by process
-	untried    map[string]bool   // the processes that have not started with their archive yet
-	hasJVM     bool
-	hasFailed  bool // a JVM has ended by itself with an error
-	isRejected bool // the same, without the archive that it was asked for
+	mu           sync.Mutex
+	isOff        bool
+	extracts     bool              // starts may extract a jar
+	jars         map[string]string // the extracted one for each of the user's, or "" if there is none
+	asked        int               // for so many archives
+	hasDirectory bool              // in a class path
+	records      bool              // starts may write an archive
+	claimed      map[string]bool   // the processes of which a start has been asked for an archive
+	archives     map[string]string // the complete ones, by process
+	untried      map[string]bool   // the processes that have not started with their archive yet
+	hasJVM       bool
+	hasFailed    bool // a JVM has ended by itself with an error
+	isRejected   bool // the same, without the archive that it was asked for
 }
 
-// NewTuning returns a Tuning whose first start of each process writes an archive. The caller has to close it.
-func NewTuning() (*Tuning, error) {
+// NewTuning returns a Tuning, which the caller has to close. Only for many starts does it pay to extract a jar, and to let the first start
+// of each process write an archive.
+func NewTuning(hasManyStarts bool) (*Tuning, error) {
 	dir, err := makeDir()
 	if err != nil {
 		return nil, err
 	}
-	return &Tuning{dir: dir, records: true, claimed: map[string]bool{}, archives: map[string]string{}, untried: map[string]bool{}}, nil
+	return &Tuning{
+		dir: dir, hasManyStarts: hasManyStarts, extracts: hasManyStarts, records: true,
+		jars: map[string]string{}, claimed: map[string]bool{}, archives: map[string]string{}, untried: map[string]bool{},
+	}, nil
 }
 
-// Close removes the archives.
+// Close removes the archives and the extracted jars.
 func (t *Tuning) Close() {
 	if t != nil {
 		removeDir(t.dir)
@@ -71,13 +82,27 @@ func (t *Tuning) Retreat() (dropped string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	switch {
+	case t.isRejected && t.hasDirectory:
+		t.records, dropped = false, "a class archive, which allows no directory in the class path"
 	case t.isRejected:
 		t.records, dropped = false, "a class archive"
 	case t.hasFailed:
 		t.isOff, dropped = true, "its own options in "+javaVariable
+		t.extracts = false
+		clear(t.jars)
 	}
 	t.isRejected, t.hasFailed = false, false
 	return dropped
+}
+
+// HasArchive reports whether a process starts with one.
+func (t *Tuning) HasArchive() bool {
+	if t == nil {
+		return false
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return !t.isOff && len(t.archives) > 0
 }
 
 // HasUntriedArchive reports whether a process has written an archive, and has not started with it yet. It may be unable to: a script can
@@ -111,8 +136,13 @@ func (t *Tuning) Settings() (all []string) {
 		return nil
 	case len(t.archives) > 0:
 		all = append(all, javaVariable+" has "+quickCompiler+" and a class archive")
+	case t.hasDirectory:
+		all = append(all, javaVariable+" has "+quickCompiler+", but no class archive, because the class path has a directory")
 	case t.hasJVM:
 		all = append(all, javaVariable+" has "+quickCompiler)
+	}
+	if t.hasExtractedJarLocked() {
+		all = append(all, "the Spring Boot jar is extracted")
 	}
 	if cached, _ := os.ReadDir(t.nodeCache()); len(cached) > 0 {
 		all = append(all, nodeVariable+" is set")
@@ -124,11 +154,12 @@ func (t *Tuning) nodeCache() string { return filepath.Join(t.dir, "node") }
 
 // A tunedStart is one life of a process. It reads the output of that, to see whether it has a JVM.
 type tunedStart struct {
-	tuning  *Tuning
-	process string
-	archive string      // that it is asked to write, or ""
-	isSeen  atomic.Bool // a JVM, in its output
-	hasJava bool        // by its command, or because the process has written an archive
+	tuning       *Tuning
+	process      string
+	archive      string      // that it is asked to write, or ""
+	isSeen       atomic.Bool // a JVM, in its output
+	hasDirectory atomic.Bool // directoryError, in its output
+	hasJava      bool        // by its command, or because the process has written an archive
 }
 
 // javaCommand matches a command or a shell line that starts a JVM.
@@ -146,7 +177,7 @@ func (s *tunedStart) isJVM() bool {
 func (s *tunedStart) log() string { return s.archive + ".log" }
 
 // begin returns an environment with the settings for one start. The start is nil if there are none.
-func (t *Tuning) begin(process string, args, env []string) (*tunedStart, []string) {
+func (t *Tuning) begin(process string, args, env []string, skipsArchive bool) (*tunedStart, []string) {
 	if t == nil {
 		return nil, env
 	}
@@ -157,15 +188,21 @@ func (t *Tuning) begin(process string, args, env []string) (*tunedStart, []strin
 	}
 	s, options, own := &tunedStart{tuning: t, process: process}, []string{quickCompiler}, valuesOf(env)
 	switch archive := t.archives[process]; {
+	case skipsArchive:
+		s.hasJava = true
 	case archive != "":
 		delete(t.untried, process)
 		s.hasJava = true
 		options = append(options, quietArchive, "-XX:SharedArchiveFile="+archive)
 	case t.records && !t.claimed[process] && !text.NeedsShellQuotes(t.dir):
 		t.claimed[process] = true
-		s.archive = filepath.Join(t.dir, fmt.Sprint(len(t.claimed), ".jsa"))
+		t.asked++
+		s.archive = filepath.Join(t.dir, fmt.Sprint(t.asked, ".jsa"))
 		s.hasJava = javaCommand().MatchString(strings.Join(args, " "))
-		options = append(options, "-Xlog:all=off:file="+s.log(), quietArchive, "-XX:ArchiveClassesAtExit="+s.archive)
+		options = append(options, "-Xlog:all=off:file="+s.log())
+		if t.hasManyStarts {
+			options = append(options, quietArchive, "-XX:ArchiveClassesAtExit="+s.archive)
+		}
 	}
 	env = append(env, javaVariable+"="+strings.TrimSpace(strings.Join(append(options, own[javaVariable]), " ")))
 	if _, isSet := own[nodeVariable]; !isSet {
@@ -178,11 +215,14 @@ func (s *tunedStart) Write(p []byte) (int, error) {
 	if !s.isSeen.Load() && bytes.Contains(p, []byte(pickedUp)) {
 		s.isSeen.Store(true)
 	}
+	if s.archive != "" && bytes.Contains(p, []byte(directoryError)) {
+		s.hasDirectory.Store(true)
+	}
 	return len(p), nil
 }
 
 // isSaving reports whether the process writes an archive if it gets the time to end.
-func (s *tunedStart) isSaving() bool { return s.archive != "" && s.isJVM() }
+func (s *tunedStart) isSaving() bool { return s.tuning.hasManyStarts && s.archive != "" && s.isJVM() }
 
 // end records how a process has ended. A killed process may have written half an archive.
 func (s *tunedStart) end(wasKilled, hasFailed bool) {
@@ -191,6 +231,7 @@ func (s *tunedStart) end(wasKilled, hasFailed bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.hasJVM = t.hasJVM || s.isJVM()
+	t.hasDirectory = t.hasDirectory || s.hasDirectory.Load()
 	switch {
 	case hasFailed && (s.isJVM() || s.hasJava):
 		t.hasFailed, t.isRejected = true, t.isRejected || s.archive != "" && err != nil
