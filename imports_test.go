@@ -20,8 +20,8 @@ const module = "github.com/fencepostmq/fencepost"
 // anyInternal allows the import of all internal packages.
 const anyInternal = "internal/..."
 
-// forAll may be imported by every package, because users' text comes in and goes out everywhere.
-const forAll = "internal/text"
+// forAll may be imported by every package.
+var forAll = []string{"internal/text", "internal/lists"}
 
 // allowedImports lists for each package of this module which other packages of this
 // module it may import. "" is the root package. Tests may import anything.
@@ -40,7 +40,8 @@ var allowedImports = map[string][]string{
 	"internal/verdict/identity":            {"internal/recordbatch"},
 	"internal/broker/config":               {"internal/cluster", "internal/recordbatch"},
 
-	forAll: nil,
+	"internal/text":  nil,
+	"internal/lists": nil,
 
 	"internal/manual": nil,
 	"internal/ports":  nil,
@@ -69,7 +70,7 @@ var allowedImports = map[string][]string{
 
 	"internal/schema":     {"internal/readback"},
 	"internal/dotenv":     {},
-	"internal/project":    inSweep("confine dependency/address lists naming originals phrase realdata spec", "internal/dotenv", "internal/project/compose", "internal/sweep"),
+	"internal/project":    inSweep("guard/confine dependency/address compare/naming dependency/originals compare/phrase guard/realdata model/spec", "internal/dotenv", "internal/project/compose", "internal/sweep"),
 	"internal/recordfile": {"internal/readback", "internal/schema"},
 
 	// It has a Kafka client, and sees requests.
@@ -78,64 +79,25 @@ var allowedImports = map[string][]string{
 	"internal/scenario": {"internal/verdict/identity", "internal/fault", "internal/cluster", "internal/broker/config", "internal/sweep/flagtable"},
 	"internal/web":      {"internal/schema", "internal/admin", "internal/cluster", "internal/fault", "internal/verdict/journal", "internal/producer", "internal/readback", "internal/recordfile", "internal/verdict"},
 
-	// The sweep knows the broker only through an interface. The comparison is pure, and takes only the type of a record.
-	"internal/sweep/process":   nil,
-	"internal/sweep/lifecycle": nil,
-	"internal/sweep/logs":      nil,
-	"internal/sweep/naming":    nil,
-	"internal/sweep/pace":      inSweep("lists lifecycle"),
-	"internal/sweep/trace":     {"internal/broker/share", "internal/sweep/dependency/access", "internal/wire"},
-	"internal/sweep/compare":   {"internal/sweep/lists", "internal/sweep/naming", "internal/readback"},
-	"internal/sweep/state":     {"internal/sweep/lists", "internal/sweep/naming", "internal/sweep/compare", "internal/readback"},
-	"internal/sweep/story":     inSweep("lists naming trace"),
+	// The folders of the sweep, with what they may import from outside it. See sweepOrder. Its proxies know nothing of Kafka.
+	"internal/sweep":            {"internal/ended"},
+	"internal/sweep/flagtable":  {"internal/recordfile"},
+	"internal/sweep/report":     {"internal/ended", "internal/verdict"},
+	"internal/sweep/faults":     {"internal/ended", "internal/readback"},
+	"internal/sweep/judge":      {"internal/ended", "internal/verdict"},
+	"internal/sweep/play":       {"kafkatest", "internal/ended", "internal/server", "internal/server/client", "internal/fault", "internal/ports", "internal/readback", "internal/recordbatch", "internal/recordfile", "internal/schema", "internal/verdict", "internal/wire"},
+	"internal/sweep/baseline":   {"internal/verdict"},
+	"internal/sweep/model":      {"internal/broker/share", "internal/dotenv", "internal/ended", "internal/fault", "internal/recordfile", "internal/schema", "internal/verdict", "internal/verdict/identity", "internal/wire"},
+	"internal/sweep/guard":      {"internal/dotenv"},
+	"internal/sweep/dependency": {"internal/ports", "internal/server/listener/certificate"},
+	"internal/sweep/program":    nil,
+	"internal/sweep/compare":    {"internal/readback"},
 
-	// Each of these imports only those before it. A run is played without the judge, and judged without the player or the table of faults.
-	"internal/sweep/lists":       nil,
-	"internal/sweep/realdata":    inSweep("lists dependency dependency/address", "internal/dotenv"),
-	"internal/sweep/phrase":      inSweep("compare"),
-	"internal/sweep/otherserver": inSweep("phrase"),
-	"internal/sweep/originals":   nil,
-	"internal/sweep/confine":     inSweep("lists otherserver process realdata"),
-	"internal/sweep/spec":        inSweep("lists confine compare dependency httpfile originals otherserver pace phrase process realdata dependency/address", "internal/dotenv", "internal/recordfile", "internal/schema", "internal/verdict", "internal/verdict/identity"),
-	"internal/sweep/unstorable":  inSweep("compare naming"),
-	"internal/sweep/kinds":       inSweep("lists compare naming phrase"),
-	"internal/sweep/cell":        inSweep("lists compare dependency naming spec trace", "internal/fault", "internal/verdict"),
-	"internal/sweep/recording":   inSweep("lists cell compare dependency httpfile lifecycle logs naming pace process state trace", "internal/fault", "internal/verdict"),
-	"internal/sweep/note":        inSweep("cell compare dependency httpfile naming phrase recording spec trace", "internal/verdict"),
-	"internal/sweep/baseline":    inSweep("lists cell compare dependency dependency/access httpfile kinds logs naming note pace phrase process recording spec state story trace", "internal/verdict"),
-	"internal/sweep/shortfall":   inSweep("lists baseline compare naming pace recording state trace"),
-	"internal/sweep/lease":       inSweep("lists baseline compare dependency/access phrase recording trace"),
-	"internal/sweep/plan":        inSweep("lists baseline cell phrase recording spec story trace"),
-	"internal/sweep/stage":       inSweep("confine cell compare dependency lifecycle logs naming otherserver pace phrase process recording spec trace", "kafkatest", "internal/server", "internal/server/client", "internal/fault", "internal/ports", "internal/readback", "internal/recordbatch", "internal/recordfile", "internal/schema", "internal/verdict", "internal/wire"),
-	"internal/sweep/play":        inSweep("confine lists baseline cell compare dependency httpfile lease lifecycle naming note otherserver pace phrase process realdata recording shortfall spec stage state trace", "internal/readback", "internal/verdict"),
-	"internal/sweep/runner":      inSweep("cell pace play recording"),
-	"internal/sweep/cause":       inSweep("lists baseline cell compare dependency dependency/access lifecycle naming note phrase recording story trace", "internal/verdict"),
-	"internal/sweep/judge":       inSweep("lists baseline cause cell compare httpfile lease logs naming note pace phrase recording shortfall spec state story trace", "internal/fault", "internal/verdict"),
-	"internal/sweep/faults":      inSweep("lists baseline cause cell compare dependency judge lifecycle naming note pace phrase play recording shortfall spec stage story trace unstorable", "internal/readback"),
-	"internal/sweep/result":      inSweep("lists baseline cause cell compare dependency faults judge logs naming note phrase recording spec story trace", "internal/verdict"),
-	"internal/sweep":             inSweep("confine baseline cell compare dependency faults httpfile judge lists note otherserver pace phrase plan play process recording result runner shortfall spec stage"),
-	"internal/sweep/report":      inSweep("cell compare judge note phrase result story trace", "internal/verdict"),
-
-	// What the command, scenario files and the Go API share.
-	"internal/sweep/flagtable": inSweep("spec", "internal/recordfile", "internal/sweep"),
-
-	// The proxies in front of a service's databases and APIs know nothing of Kafka.
-	"internal/sweep/dependency":           inSweep("lists originals dependency/access dependency/address dependency/database dependency/mysql dependency/postgres dependency/rediscopy"),
-	"internal/sweep/dependency/rediscopy": inSweep("dependency/address dependency/database process", "internal/ports"),
-	"internal/sweep/dependency/mysql":     inSweep("dependency/address dependency/database dependency/sqltext", "internal/server/listener/certificate"),
-	"internal/sweep/dependency/address":   nil,
-	"internal/sweep/dependency/database":  inSweep("dependency/access dependency/address"),
-	"internal/sweep/dependency/access":    nil,
-	"internal/sweep/dependency/sqltext":   inSweep("dependency/access dependency/database"),
-	"internal/sweep/dependency/postgres":  inSweep("dependency/address dependency/database dependency/sqltext"),
-	"internal/testkit/causecheck":         inSweep("cell compare faults judge lifecycle naming phrase recording result spec trace", "internal/verdict"),
-	"internal/testkit/databasetest":       inSweep("dependency/database"),
-	"internal/testkit/servertest":         {"internal/ports", "internal/testkit/tier"},
+	"internal/testkit/causecheck":   inSweep("model/cell compare faults judge program/lifecycle compare/naming compare/phrase model/recording report/result model/spec model/trace", "internal/ended", "internal/verdict"),
+	"internal/testkit/databasetest": inSweep("dependency/database"),
+	"internal/testkit/servertest":   {"internal/ports", "internal/testkit/tier"},
 
 	"internal/project/compose": nil,
-
-	// It reads a .http file and sends its requests.
-	"internal/sweep/httpfile": nil,
 
 	// The cells and the judge of a program that ends are below both sweeps.
 	"internal/ended": {"internal/fault", "internal/verdict", "internal/wire"},
@@ -166,7 +128,7 @@ var allowedImports = map[string][]string{
 	"integration/command":          nil,
 	"integration/sweep":            nil,
 	"integration/service":          {"internal/testkit/fixture"},
-	"bench/sweep":                  inSweep("compare result"),
+	"bench/sweep":                  inSweep("compare report/result"),
 	"integration/clients":          nil,
 	"integration/kafka":            {""},
 	"internal/testkit/histories":   nil,
@@ -181,6 +143,20 @@ var allowedImports = map[string][]string{
 	"internal/testkit/services":    nil,
 }
 
+// sweepOrder has the folders of the sweep. Each imports only itself and later ones. So a run is played without the judge,
+// and judged without the table of faults.
+var sweepOrder = slices.Concat(
+	inSweep("flagtable"), []string{"internal/sweep"}, inSweep("report faults judge play baseline model guard dependency program compare"))
+
+// folderOf returns the folder of a package and its index in sweepOrder. For any other package, it returns that package and -1.
+func folderOf(name string) (folder string, level int) {
+	parts := strings.Split(name, "/")
+	if level = slices.Index(sweepOrder, strings.Join(parts[:min(3, len(parts))], "/")); level < 0 {
+		return name, level
+	}
+	return sweepOrder[level], level
+}
+
 // inSweep returns some packages in internal/sweep, whose names are separated by spaces, and some others.
 func inSweep(names string, others ...string) []string {
 	for name := range strings.FieldsSeq(names) {
@@ -192,18 +168,20 @@ func inSweep(names string, others ...string) []string {
 func TestImports(t *testing.T) {
 	for _, p := range listPackages(t) {
 		name := packageName(p.ImportPath)
-		allowed, listed := allowedImports[name]
+		folder, level := folderOf(name)
+		allowed, listed := allowedImports[folder]
 		if !listed {
 			t.Errorf("package %q is not in allowedImports", name)
-		}
-		if slices.Contains(allowed, "internal/sweep/cell") || name == "internal/sweep/cell" {
-			allowed = append(allowed, "internal/ended") // cell extends it
 		}
 		if name == "kafkatest" || name == "virtual" {
 			checkLight(t, p)
 		}
 		for _, path := range p.Imports {
-			if strings.HasPrefix(path, module) && !isAllowed(allowed, packageName(path)) {
+			if other, otherLevel := folderOf(packageName(path)); level >= 0 && otherLevel >= 0 {
+				if otherLevel < level {
+					t.Errorf("%s imports %s, but %s is above it in sweepOrder", name, packageName(path), other)
+				}
+			} else if strings.HasPrefix(path, module) && !isAllowed(allowed, packageName(path)) {
 				t.Errorf("%s imports %s: allowedImports permits only %q", name, packageName(path), allowed)
 			}
 		}
@@ -258,7 +236,7 @@ func packageName(path string) string {
 }
 
 func isAllowed(allowed []string, name string) bool {
-	return name == forAll || slices.Contains(allowed, name) || strings.HasPrefix(name, "internal/") && slices.Contains(allowed, anyInternal)
+	return slices.Contains(forAll, name) || slices.Contains(allowed, name) || strings.HasPrefix(name, "internal/") && slices.Contains(allowed, anyInternal)
 }
 
 func TestIsAllowed(t *testing.T) {
@@ -307,9 +285,9 @@ func listPackages(t *testing.T) (all []goPackage) {
 
 // TestPurePackages checks the packages that have no clock and no I/O. They do not depend on stage, not even through another package.
 func TestPurePackages(t *testing.T) {
-	pure := inSweep("lists logs naming phrase lifecycle pace compare state story kinds cell recording note baseline shortfall lease plan cause judge unstorable")
+	pure := inSweep("program/logs compare/naming compare/phrase program/lifecycle program/pace compare compare/state model/story baseline/kinds model/cell model/recording model/note baseline baseline/shortfall baseline/lease baseline/plan judge/cause judge faults/unstorable", "internal/lists")
 	for _, p := range listPackages(t) {
-		if name := packageName(p.ImportPath); slices.Contains(pure, name) && slices.Contains(p.Deps, module+"/internal/sweep/stage") {
+		if name := packageName(p.ImportPath); slices.Contains(pure, name) && slices.Contains(p.Deps, module+"/internal/sweep/play/stage") {
 			t.Errorf("%s depends on stage, directly or through one of its imports", name)
 		}
 	}

@@ -5,7 +5,7 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/server"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
-	"github.com/fencepostmq/fencepost/internal/sweep/stage"
+	"github.com/fencepostmq/fencepost/internal/sweep/play/stage"
 )
 
 // startRun starts the broker of one run of SweepCommand. The options override the defaults of the run.

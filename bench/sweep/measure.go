@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/result"
+	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
 	"github.com/prometheus/procfs"
 )
 

@@ -3,7 +3,7 @@ package main
 import (
 	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/schema"
-	"github.com/fencepostmq/fencepost/internal/sweep/naming"
+	"github.com/fencepostmq/fencepost/internal/sweep/compare/naming"
 	"github.com/spf13/pflag"
 )
 

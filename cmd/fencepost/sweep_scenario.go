@@ -7,7 +7,7 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/project"
 	"github.com/fencepostmq/fencepost/internal/scenario"
-	"github.com/fencepostmq/fencepost/internal/sweep/process"
+	"github.com/fencepostmq/fencepost/internal/sweep/program/process"
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 )

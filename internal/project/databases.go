@@ -12,9 +12,9 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency/address"
-	"github.com/fencepostmq/fencepost/internal/sweep/originals"
-	"github.com/fencepostmq/fencepost/internal/sweep/realdata"
-	"github.com/fencepostmq/fencepost/internal/sweep/spec"
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency/originals"
+	"github.com/fencepostmq/fencepost/internal/sweep/guard/realdata"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 

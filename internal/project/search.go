@@ -13,9 +13,9 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/confine"
-	"github.com/fencepostmq/fencepost/internal/sweep/lists"
-	"github.com/fencepostmq/fencepost/internal/sweep/realdata"
+	"github.com/fencepostmq/fencepost/internal/lists"
+	"github.com/fencepostmq/fencepost/internal/sweep/guard/confine"
+	"github.com/fencepostmq/fencepost/internal/sweep/guard/realdata"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 

@@ -13,7 +13,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/dotenv"
 	"github.com/fencepostmq/fencepost/internal/project/compose"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency/address"
-	"github.com/fencepostmq/fencepost/internal/sweep/realdata"
+	"github.com/fencepostmq/fencepost/internal/sweep/guard/realdata"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 

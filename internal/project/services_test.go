@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/dotenv"
-	"github.com/fencepostmq/fencepost/internal/sweep/spec"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
 	"github.com/fencepostmq/fencepost/internal/testkit/servertest"
 )
 

@@ -9,9 +9,9 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/sweep"
-	"github.com/fencepostmq/fencepost/internal/sweep/confine"
-	"github.com/fencepostmq/fencepost/internal/sweep/process"
-	"github.com/fencepostmq/fencepost/internal/sweep/spec"
+	"github.com/fencepostmq/fencepost/internal/sweep/guard/confine"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
+	"github.com/fencepostmq/fencepost/internal/sweep/program/process"
 )
 
 var refusedDatabase = []confine.Refusal{{To: process.Destination{Address: netip.MustParseAddrPort("127.0.0.1:5432")}, Database: "PostgreSQL"}}

@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"github.com/fencepostmq/fencepost/internal/dotenv"
-	"github.com/fencepostmq/fencepost/internal/sweep/spec"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 

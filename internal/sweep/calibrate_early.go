@@ -5,8 +5,8 @@ import (
 	"sync"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
-	"github.com/fencepostmq/fencepost/internal/sweep/recording"
-	"github.com/fencepostmq/fencepost/internal/sweep/runner"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
+	"github.com/fencepostmq/fencepost/internal/sweep/play/runner"
 )
 
 // A lookahead plays the later runs without faults by a guess, while the first ones still wait for late work. Then it begins the first cells.

@@ -4,10 +4,10 @@ import (
 	"context"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
-	"github.com/fencepostmq/fencepost/internal/sweep/plan"
+	"github.com/fencepostmq/fencepost/internal/sweep/baseline/plan"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
-	"github.com/fencepostmq/fencepost/internal/sweep/recording"
-	"github.com/fencepostmq/fencepost/internal/sweep/spec"
 )
 
 // calibrateRequests runs an application three times without faults. The first run learns when it is ready and when it is done. The other two

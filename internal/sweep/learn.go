@@ -7,9 +7,9 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
-	"github.com/fencepostmq/fencepost/internal/sweep/result"
-	"github.com/fencepostmq/fencepost/internal/sweep/spec"
-	"github.com/fencepostmq/fencepost/internal/sweep/stage"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
+	"github.com/fencepostmq/fencepost/internal/sweep/play/stage"
+	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
 )
 
 // This file is the first step of a sweep. It decides how often the program is calibrated, and with which settings.

@@ -3,8 +3,8 @@ package sweep_test
 import (
 	"testing"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/cell"
-	"github.com/fencepostmq/fencepost/internal/sweep/spec"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
 )
 
 // This file has saved sweeps of applications. The outcomes are those that integration/sweep wants of the same programs.

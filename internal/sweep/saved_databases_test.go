@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/sweep"
-	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 )
 
 // This file has saved sweeps of services with a database. The outcomes are those that integration/sweep wants of the same programs.

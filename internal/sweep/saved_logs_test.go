@@ -3,8 +3,8 @@ package sweep_test
 import (
 	"fmt"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/logs"
-	"github.com/fencepostmq/fencepost/internal/sweep/recording"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
+	"github.com/fencepostmq/fencepost/internal/sweep/program/logs"
 )
 
 // withLog gives a saved run that has only the end of its output a log, as if the program had printed all of that at the fault.

@@ -4,8 +4,8 @@ import (
 	"errors"
 	"testing"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/recording"
-	"github.com/fencepostmq/fencepost/internal/sweep/trace"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trace"
 )
 
 func TestWithEvidence(t *testing.T) {

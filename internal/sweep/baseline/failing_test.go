@@ -3,7 +3,7 @@ package baseline
 import (
 	"testing"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/trace"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trace"
 )
 
 func TestFailingWrites(t *testing.T) {

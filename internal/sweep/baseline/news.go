@@ -3,9 +3,9 @@ package baseline
 import (
 	"reflect"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/lists"
-	"github.com/fencepostmq/fencepost/internal/sweep/recording"
-	"github.com/fencepostmq/fencepost/internal/sweep/trace"
+	"github.com/fencepostmq/fencepost/internal/lists"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trace"
 )
 
 // HasNews reports whether the end of a service's run without faults, with its shutdown, has shown anything that other runs depend on.

@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
-	"github.com/fencepostmq/fencepost/internal/sweep/trace"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trace"
 )
 
 func TestWritesLate(t *testing.T) {

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
-	"github.com/fencepostmq/fencepost/internal/sweep/recording"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
 )
 
 // triviaOf returns the tables and columns that can hide no bug although they are not compared: those that a run without faults does not

@@ -4,7 +4,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/lists"
+	"github.com/fencepostmq/fencepost/internal/lists"
 )
 
 // A Background is what a program writes without any input, as on a timer. In those sinks only a record with a word of the input counts.

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/naming"
+	"github.com/fencepostmq/fencepost/internal/sweep/compare/naming"
 )
 
 // This file looks for missing records in other sinks.

@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/lists"
+	"github.com/fencepostmq/fencepost/internal/lists"
 )
 
 // This file decides by its snapshots how a program uses a sink. Only an overwritten one can hide a loss, so only that costs further runs.

@@ -4,7 +4,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/lists"
+	"github.com/fencepostmq/fencepost/internal/lists"
 )
 
 // Snapshots has the rows of some sinks after some prefixes of the input, in a run without faults. Every prefix is a valid input, so

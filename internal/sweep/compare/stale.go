@@ -7,7 +7,7 @@ import (
 	"slices"
 	"sort"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/lists"
+	"github.com/fencepostmq/fencepost/internal/lists"
 )
 
 // This file compares a run with a snapshot. A row is stale if it is as in an earlier snapshot, and the record after that one is the lost one.

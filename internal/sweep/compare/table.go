@@ -4,8 +4,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/fencepostmq/fencepost/internal/lists"
 	"github.com/fencepostmq/fencepost/internal/readback"
-	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 )
 
 // A Column is a column of a table. A row is a Record with one header for each column, whose value is nil for NULL.

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/fencepostmq/fencepost/internal/lists"
 	"github.com/fencepostmq/fencepost/internal/readback"
-	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 )
 
 // values expects the values in a table to be as without faults.

@@ -4,8 +4,8 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency/originals"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency/rediscopy"
-	"github.com/fencepostmq/fencepost/internal/sweep/originals"
 )
 
 // Original returns the user's data of which the runs get copies, for one Watch. ok is false if there is none.

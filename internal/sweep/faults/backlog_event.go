@@ -3,7 +3,7 @@ package faults
 import (
 	"slices"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 )
 
 // This file gives the consumers of an application the fault of backlog.go, at the first request that gives them a record.

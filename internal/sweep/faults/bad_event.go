@@ -1,6 +1,6 @@
 package faults
 
-import "github.com/fencepostmq/fencepost/internal/sweep/cell"
+import "github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 
 // This file gives the consumers of an application the records of bad_input.go.
 

@@ -1,8 +1,8 @@
 package faults
 
 import (
-	"github.com/fencepostmq/fencepost/internal/sweep/cause"
-	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/judge/cause"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 )
 
 // With the faults of this file, the commit of a transaction fails or seems to.

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/fencepostmq/fencepost/internal/ended"
-	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 )
 
 // This file has the two cells at the last write of a record. A program may check only the result of its first item, or mark the offset after it.

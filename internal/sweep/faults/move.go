@@ -1,7 +1,7 @@
 package faults
 
 import (
-	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 )
 
 // With the faults of this file, another broker takes over a partition, a group or a transaction.

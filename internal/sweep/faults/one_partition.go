@@ -1,9 +1,9 @@
 package faults
 
 import (
-	"github.com/fencepostmq/fencepost/internal/sweep/cause"
-	"github.com/fencepostmq/fencepost/internal/sweep/cell"
-	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
+	"github.com/fencepostmq/fencepost/internal/sweep/compare/phrase"
+	"github.com/fencepostmq/fencepost/internal/sweep/judge/cause"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 )
 
 // onePartitionFault rejects one batch of a Produce and stores the others, as a broker does that has lost one of its partitions.

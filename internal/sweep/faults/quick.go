@@ -3,8 +3,8 @@ package faults
 import (
 	"slices"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 )
 
 // This file chooses the cells that find the most bugs. They run first, and --quick runs only them. The choice follows from the plan alone, so

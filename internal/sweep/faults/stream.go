@@ -3,9 +3,9 @@ package faults
 import (
 	"strings"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
-	"github.com/fencepostmq/fencepost/internal/sweep/trace"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trace"
 )
 
 // This file has the cells of the fault cut at a replication stream. The proxy drops a change, and closes the connection.

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 )
 
 func TestWhyNotTwice(t *testing.T) {

@@ -4,8 +4,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/lists"
-	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
+	"github.com/fencepostmq/fencepost/internal/lists"
+	"github.com/fencepostmq/fencepost/internal/sweep/compare/phrase"
 )
 
 // This file has the advice that offers a flag.

@@ -4,11 +4,11 @@ import (
 	"math"
 	"slices"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/cause"
-	"github.com/fencepostmq/fencepost/internal/sweep/cell"
-	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
-	"github.com/fencepostmq/fencepost/internal/sweep/state"
-	"github.com/fencepostmq/fencepost/internal/sweep/trace"
+	"github.com/fencepostmq/fencepost/internal/sweep/compare/phrase"
+	"github.com/fencepostmq/fencepost/internal/sweep/compare/state"
+	"github.com/fencepostmq/fencepost/internal/sweep/judge/cause"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trace"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 

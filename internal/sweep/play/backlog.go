@@ -3,8 +3,8 @@ package play
 import (
 	"slices"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/stage"
-	"github.com/fencepostmq/fencepost/internal/sweep/trace"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trace"
+	"github.com/fencepostmq/fencepost/internal/sweep/play/stage"
 )
 
 // This file lets the record of a request wait for its consumer. The wait ends as soon as the record is written, so a response that

@@ -5,10 +5,10 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/confine"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
-	"github.com/fencepostmq/fencepost/internal/sweep/realdata"
-	"github.com/fencepostmq/fencepost/internal/sweep/stage"
+	"github.com/fencepostmq/fencepost/internal/sweep/guard/confine"
+	"github.com/fencepostmq/fencepost/internal/sweep/guard/realdata"
+	"github.com/fencepostmq/fencepost/internal/sweep/play/stage"
 )
 
 // checkDatabases returns an error if the program has changed a database of the user, and records the notes about those databases.

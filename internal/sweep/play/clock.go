@@ -3,7 +3,7 @@ package play
 import (
 	"time"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/spec"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
 )
 
 // A clock is the time limit of a run. It starts again at each fault of the cell, so that those do not use it up.

@@ -3,7 +3,7 @@ package play
 import (
 	"time"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/pace"
+	"github.com/fencepostmq/fencepost/internal/sweep/program/pace"
 )
 
 // A countdown is a time limit that stands still while the machine does. After a stall of the machine, the sweep and its program wake up

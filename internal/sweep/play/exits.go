@@ -5,11 +5,11 @@ import (
 	"strings"
 	"time"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/lifecycle"
-	"github.com/fencepostmq/fencepost/internal/sweep/pace"
-	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
-	"github.com/fencepostmq/fencepost/internal/sweep/process"
-	"github.com/fencepostmq/fencepost/internal/sweep/stage"
+	"github.com/fencepostmq/fencepost/internal/sweep/compare/phrase"
+	"github.com/fencepostmq/fencepost/internal/sweep/play/stage"
+	"github.com/fencepostmq/fencepost/internal/sweep/program/lifecycle"
+	"github.com/fencepostmq/fencepost/internal/sweep/program/pace"
+	"github.com/fencepostmq/fencepost/internal/sweep/program/process"
 )
 
 // This file gathers what AfterExit needs to know about a process that has ended.

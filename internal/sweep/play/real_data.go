@@ -5,10 +5,10 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/otherserver"
-	"github.com/fencepostmq/fencepost/internal/sweep/realdata"
-	"github.com/fencepostmq/fencepost/internal/sweep/spec"
-	"github.com/fencepostmq/fencepost/internal/sweep/stage"
+	"github.com/fencepostmq/fencepost/internal/sweep/guard/otherserver"
+	"github.com/fencepostmq/fencepost/internal/sweep/guard/realdata"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
+	"github.com/fencepostmq/fencepost/internal/sweep/play/stage"
 )
 
 // A connectionWatch passes the connections of one run on to the Watch of real data, each once.

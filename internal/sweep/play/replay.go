@@ -1,8 +1,8 @@
 package play
 
 import (
-	"github.com/fencepostmq/fencepost/internal/sweep/pace"
-	"github.com/fencepostmq/fencepost/internal/sweep/stage"
+	"github.com/fencepostmq/fencepost/internal/sweep/play/stage"
+	"github.com/fencepostmq/fencepost/internal/sweep/program/pace"
 )
 
 // Replay lets the program handle all input, kills it, sets its groups back to the first record, and lets it handle that again.

@@ -5,7 +5,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/trace"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trace"
 )
 
 // A drawing is a sequence diagram of a run. The first instance has the left lane. The broker and the dependencies follow, and then

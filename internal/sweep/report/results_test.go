@@ -5,13 +5,13 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge"
-	"github.com/fencepostmq/fencepost/internal/sweep/logs"
-	"github.com/fencepostmq/fencepost/internal/sweep/note"
-	"github.com/fencepostmq/fencepost/internal/sweep/result"
-	"github.com/fencepostmq/fencepost/internal/sweep/trace"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/note"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trace"
+	"github.com/fencepostmq/fencepost/internal/sweep/program/logs"
+	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
 )
 
 // results returns the results of the golden files.

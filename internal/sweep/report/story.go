@@ -3,7 +3,7 @@ package report
 import (
 	"strings"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/story"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/story"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 

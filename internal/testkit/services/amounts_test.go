@@ -3,7 +3,7 @@ package services
 import (
 	"testing"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/cause"
+	"github.com/fencepostmq/fencepost/internal/sweep/judge/cause"
 )
 
 // TestWrongAmountAmongRepeats has a service that repeats all work, as it may, and adds one amount without its rate. The balance then looks as

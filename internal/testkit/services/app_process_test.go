@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/process"
+	"github.com/fencepostmq/fencepost/internal/sweep/program/process"
 )
 
 // A shop is one process of the application: the API, the relay, the worker, or all of them.

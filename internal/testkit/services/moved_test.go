@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/sweep"
-	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 )
 
 func TestMoved(t *testing.T) {

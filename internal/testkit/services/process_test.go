@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/process"
+	"github.com/fencepostmq/fencepost/internal/sweep/program/process"
 )
 
 // A proc is a process whose threads are goroutines. Only one runs at a time, so the service needs no locks. They take turns when they wait.

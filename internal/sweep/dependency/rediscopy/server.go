@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/ports"
-	"github.com/fencepostmq/fencepost/internal/sweep/process"
+	"github.com/fencepostmq/fencepost/internal/sweep/program/process"
 )
 
 // A Server is the copy of one run.

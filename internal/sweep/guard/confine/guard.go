@@ -1,0 +1,33 @@
+package confine
+
+import (
+	"sync"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/guard/realdata"
+	"github.com/fencepostmq/fencepost/internal/sweep/program/process"
+)
+
+// Guard returns the gate for a program outside a sweep. It has the rules of a Policy, and own are the addresses of its run.
+// The channel gets each refused server once, up to maxRefusals. tag is Command.Tag.
+func Guard(tag string, own, mayConnect []string) (*process.Gate, <-chan process.Destination, error) {
+	policy := &Policy{MayConnect: mayConnect, ConfinesSockets: true, RealData: new(realdata.Watch)}
+	refused := make(chan process.Destination, maxRefusals)
+	var mu sync.Mutex
+	seen := map[process.Destination]bool{}
+	gate, err := process.OpenGate(tag, func(gate *process.Gate, to process.Destination) bool {
+		if isHarmless(to, "", own) {
+			return true
+		}
+		if d := policy.search(gate, to); d != refuse {
+			return d == allow
+		}
+		mu.Lock()
+		defer mu.Unlock()
+		if key := keyOf(to); !seen[key] && len(seen) < maxRefusals {
+			seen[key] = true
+			refused <- key
+		}
+		return false
+	})
+	return gate, refused, err
+}

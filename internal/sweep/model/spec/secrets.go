@@ -1,0 +1,161 @@
+package spec
+
+import (
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
+	"github.com/fencepostmq/fencepost/internal/sweep/guard/realdata"
+	"github.com/fencepostmq/fencepost/internal/text"
+)
+
+var (
+	// hasPlaceholder matches a value that is another in each run, such as {dir}/tls.key.
+	hasPlaceholder = text.Regexp(`\{[A-Za-z_][\w.:-]*\}`)
+	// nameInURL matches the scheme, the user, the host and the database of a URL.
+	nameInURL = text.Regexp(`(?:^|[:/@+]|[?&;]user(?:name)?=)([\w.-]+)`)
+	// token matches a part of a path with a digit or a capital letter after its beginning. It also needs minToken characters.
+	token = text.Regexp(`^.+[\dA-Z]`)
+)
+
+const minToken = 8
+
+// labelled matches a name and its value in a command: NAME=VALUE, --name VALUE, a header, or a field of JSON.
+var labelled = text.Regexp(`(?:([\w.\[\]-]+)\\?["']?(?:=|:\s*)|(?:^|\s)--?([\w-]+)\s+)(?:'([^']*)'|\\?"([^"\\]*)|([^\s;&|'"\\)]+))`)
+
+// userAndPassword matches the credentials of curl. A user of only digits is one of docker run, with its group.
+var userAndPassword = text.Regexp(`(?:^|\s)(?:-u|--user)[\s=]*["']?(?:\d*[^\s\d:'"][^\s:'"]*)?:([^\s'"]+)`)
+
+// passwordInSQL matches the password of a role, also if a shell has quoted its quote.
+var passwordInSQL = text.Regexp(`(?i)\b(?:password|identified\s+by)\s+[\\"]*'[\\'"]*([^'\s][^']*)'`)
+
+// secretsInSettings returns the values that are secrets by their place in a command or in a variable.
+func (p *Program) secretsInSettings() (secrets []string) {
+	lines := slices.Concat(p.Command, []string{text.ShellLine(p.Command...), p.Setup, p.Teardown, p.Effects, p.Disturb, p.Signal})
+	for _, entry := range slices.Concat(p.FileEnv, p.Env, p.Processes, p.Dependencies) {
+		_, value, _ := strings.Cut(entry, "=")
+		lines = append(lines, value)
+	}
+	for _, line := range lines {
+		secrets = slices.Concat(secrets, text.SecretsIn(line), labelledSecrets(line))
+		for _, m := range slices.Concat(userAndPassword().FindAllStringSubmatch(line, -1), passwordInSQL().FindAllStringSubmatch(line, -1)) {
+			secrets = append(secrets, m[1])
+		}
+	}
+	secrets = slices.DeleteFunc(secrets, noSecret().MatchString)
+	secrets = append(secrets, unencodedPasswords(strings.Join(lines, "\n"))...)
+	return slices.DeleteFunc(secrets, func(v string) bool { return text.IsTooCommonToHide(v) || hasPlaceholder().MatchString(v) })
+}
+
+var urlWithLogin = text.Regexp(`[\w+:]+://\S+@[^\s'"]*`)
+
+// unencodedPasswords returns the passwords of URLs that have a / or an @. It also returns their parts, because a driver may take one for
+// the host or the port, and print it in its error.
+func unencodedPasswords(settings string) (secrets []string) {
+	isDelimiter := func(r rune) bool { return r == '/' || r == '@' }
+	for _, url := range urlWithLogin().FindAllString(settings, -1) {
+		if d, err := dependency.Parse("URL=" + url); err == nil && d.Kind() == dependency.HTTP {
+			continue // its path may have an @, as in /users/ana@example.com
+		}
+		password := realdata.PasswordIn(url)
+		if strings.Contains(password, "://") {
+			continue // a list of URLs
+		}
+		if strings.IndexAny(password, "${") == 0 {
+			continue // a port, as in localhost:$PORT/users/ana@example.com
+		}
+		if strings.ContainsFunc(password, isDelimiter) {
+			secrets = slices.Concat(secrets, []string{password}, strings.FieldsFunc(password, isDelimiter))
+		}
+	}
+	return secrets
+}
+
+// noSecret matches a value that says where a secret is, such as a variable or a file, and the scheme before one.
+var noSecret = text.Regexp(`^(?:$|[$~@-]|\.{0,2}/|(?i:bearer|basic|token)$)`)
+
+func labelledSecrets(line string) (secrets []string) {
+	for {
+		at := labelled().FindStringSubmatchIndex(line)
+		if at == nil {
+			return secrets
+		}
+		m := labelled().FindStringSubmatch(line[at[0]:at[1]])
+		name, value := m[1]+m[2], m[3]+m[4]+m[5]
+		isVariable := name == strings.ToUpper(name) && text.IsSecretName(name)
+		if isVariable || text.IsSecretParameter(name, value) {
+			secrets = append(secrets, value)
+		}
+		line = line[max(at[3], at[5]):] // a value may have names of its own, as a URL does
+	}
+}
+
+// assignment matches NAME=VALUE in a shell line, with a value that may be in quotes and is no other variable.
+var assignment = text.Regexp(`(?:^|[\s;&(])(\w+)=(?:'([^']*)'|"([^"$]*)"|([^\s;&|'"$]+)(\$?))`)
+
+// assignmentsIn returns the variables that the commands of some processes set, as NAME=VALUE.
+func assignmentsIn(processes []string) (entries []string) {
+	for _, spec := range processes {
+		_, line, _ := strings.Cut(spec, "=")
+		for _, m := range assignment().FindAllStringSubmatch(line, -1) {
+			if m[5] == "" { // otherwise that is only the beginning of its value
+				entries = append(entries, m[1]+"="+m[2]+m[3]+m[4])
+			}
+		}
+	}
+	return entries
+}
+
+// pathTokens returns the parts of a URL's path that look like a token, as in the URL of a webhook.
+func pathTokens(url string) []string {
+	url, _, _ = strings.Cut(url, "?")
+	_, rest, _ := strings.Cut(url, "://")
+	return slices.DeleteFunc(strings.Split(rest, "/")[1:], func(part string) bool {
+		isNumber := strings.Trim(part, "0123456789.-") == ""
+		return len(part) < minToken || isNumber || !token().MatchString(part) || hasPlaceholder().MatchString(part)
+	})
+}
+
+// passwordVariables are those from which the sweep takes the password of a dependency, as the database's own client does.
+var passwordVariables = []string{"PGPASSWORD", "MYSQL_PWD", "REDISCLI_AUTH"}
+
+func inheritedPasswords() (entries []string) {
+	for _, name := range passwordVariables {
+		entries = append(entries, name+"="+os.Getenv(name))
+	}
+	return entries
+}
+
+// Redactor removes the secrets that the program and passwordVariables have, and some known ones.
+func (p *Program) Redactor(known ...string) *text.Redactor {
+	secrets, public := slices.Clone(known), []string{"password", "postgres", os.Getenv("PGUSER")}
+	for _, entry := range slices.Concat(p.FileEnv, p.Env, p.RequestsVars, assignmentsIn(p.Processes), inheritedPasswords()) {
+		name, value, _ := strings.Cut(entry, "=")
+		isSecret := text.IsSecretName(name) || slices.Contains(passwordVariables, name)
+		if isSecret && !hasPlaceholder().MatchString(value) {
+			secrets = append(secrets, value)
+		}
+		isPlainKey := text.MayNameSecret(name) && !text.IsSecretField(name, value) && text.IsOrdinary(value) // as ROUTING_KEY=orders
+		if isPlainKey || text.IsTooCommonToHide(value) {
+			public = append(public, value)
+		}
+	}
+	for _, entry := range p.Dependencies {
+		d, _ := dependency.Parse(entry) // Run reports the error
+		if secrets = append(secrets, d.Secrets()...); d.Kind() == dependency.HTTP {
+			secrets = append(secrets, pathTokens(d.URL)...)
+			continue
+		}
+		for _, match := range nameInURL().FindAllStringSubmatch(text.NewRedactor().Redact(d.URL), -1) {
+			public = append(public, match[1])
+		}
+	}
+	for _, value := range p.secretsInSettings() {
+		if text.IsOrdinary(value) && !slices.Contains(secrets, value) {
+			public = append(public, value)
+		}
+		secrets = append(secrets, value)
+	}
+	return text.NewRedactor(secrets...).Public(public...)
+}

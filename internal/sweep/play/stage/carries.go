@@ -1,0 +1,89 @@
+package stage
+
+import (
+	"errors"
+	"slices"
+
+	"github.com/fencepostmq/fencepost/internal/readback"
+	"github.com/fencepostmq/fencepost/internal/recordbatch"
+	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trace"
+	"github.com/fencepostmq/fencepost/internal/wire"
+)
+
+// This file finds the input records that a request is about.
+
+// The words of the input are looked for in so many records of a batch, which may have so many bytes without its compression.
+const (
+	maxCarriers     = 1000
+	maxCarrierBytes = 16 << 20
+)
+
+var errEnough = errors.New("enough records")
+
+// batchCarries is for trace.KeepActs.
+func (s *Stage) batchCarries(b *wire.Batch) (c trace.Carries) {
+	registry, _ := s.Kafka.Registry()
+	seen := 0
+	recordbatch.Scan(b.Raw, maxCarrierBytes, func(r recordbatch.Record) error { //nolint:errcheck // the broker rejects a batch that cannot be read
+		record := compare.Record{Key: r.Key, Value: r.Value}
+		for _, h := range r.Headers {
+			record.Headers = append(record.Headers, readback.Header{Key: h.Key, Value: h.Value})
+		}
+		record = registry.DecodeRecord(b.Topic, record)
+		inputs, numbers := s.config.Input.Index.Carried(&record)
+		c.Shared = append(c.Shared, s.config.Input.Index.Shared(&record)...)
+		c.Inputs, c.Numbers = append(c.Inputs, inputs...), append(c.Numbers, numbers...)
+		c.OfInput = s.filter.isOfInput(&record) || c.OfInput
+		if seen++; seen == maxCarriers {
+			return errEnough
+		}
+		return nil
+	})
+	if c.OfInput {
+		s.filter.noteBatch()
+	}
+	return c
+}
+
+// hits returns a function that reports whether a request is one of the target, and is about the record of a point. That record must be written, or the next of its partition.
+func (s *Stage) hits(at cell.Point) func(*wire.Request) bool {
+	var record trace.Location
+	if at.Of.IsSet() {
+		record = s.Input.Locations()[at.Of.Index()]
+	}
+	partition, offset, target := record.Partition, record.Offset, s.Target.Number
+	if offset < 0 {
+		offset = s.Input.Ends()[partition]
+	}
+	isPast := func(c wire.Commit) bool { return trace.Partition(c.TopicPartition) == partition && c.Offset > offset }
+	hasRecord := func(b wire.Batch) bool { return slices.Contains(s.batchCarries(&b).Inputs, at.Of.Index()) }
+	return func(req *wire.Request) bool {
+		if at.OfSecond {
+			return s.Kafka.numberOf(req.Conn) == trace.SecondInstance
+		}
+		if at.SeveralBatches && len(req.Batches) < 2 {
+			return false
+		}
+		if len(s.copies) > 1 && s.Kafka.numberOf(req.Conn) != target {
+			return false
+		}
+		return !at.Of.IsSet() || slices.ContainsFunc(wire.Commits(req.Body, nil, nil), isPast) || slices.ContainsFunc(req.Batches, hasRecord)
+	}
+}
+
+// valuesCarry is for dependency.Run.Carries.
+func (c *Config) valuesCarry(values [][]byte) (inputs, numbers, shared []int) {
+	record := recordOf(values)
+	inputs, numbers = c.Input.Index.Carried(record)
+	return inputs, numbers, c.Input.Index.Shared(record)
+}
+
+func recordOf(values [][]byte) *compare.Record {
+	var record compare.Record
+	for _, v := range values {
+		record.Headers = append(record.Headers, readback.Header{Value: v})
+	}
+	return &record
+}

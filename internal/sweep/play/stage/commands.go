@@ -1,0 +1,202 @@
+package stage
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"strconv"
+	"time"
+
+	"github.com/fencepostmq/fencepost/internal/ports"
+	"github.com/fencepostmq/fencepost/internal/sweep/compare/phrase"
+	"github.com/fencepostmq/fencepost/internal/sweep/program/logs"
+	"github.com/fencepostmq/fencepost/internal/sweep/program/process"
+)
+
+// Commands starts the user's commands, and keeps the end of what they print.
+type Commands struct {
+	Variables *Variables
+
+	status  *Status
+	config  *Config
+	machine Machine
+	gate    *process.Gate // of the program; nil unless it is confined
+	output  process.Tail
+	log     logs.Collector // of the program alone
+	helpers []Process      // of Setup and the like, whose children live until the run ends
+}
+
+func newCommands(s *Status, c *Config, k *Kafka) *Commands {
+	return &Commands{status: s, config: c, machine: machineOf(k.Broker), Variables: &Variables{status: s, config: c, kafka: k, dependencies: []Dependency{k}, ports: map[string]int{}}}
+}
+
+func (c *Commands) prepare() {
+	if c.config.Managed {
+		dir, err := makeDir()
+		c.status.Fail(err)
+		c.Variables.dir = dir
+		c.Variables.port("port", 0)
+	}
+}
+
+// command returns a command for an instance. own has further placeholders, and may be nil.
+func (c *Commands) command(args []string, instance int, own map[string]string) process.Command {
+	args, values := expandCommand(args, func(name string) (string, bool) {
+		if v, ok := own[name]; ok {
+			return v, true
+		}
+		return c.Variables.value(name, instance)
+	})
+	return process.Command{
+		Args: args, Dir: c.config.Dir, Env: append(c.Variables.Env(instance), values...), Tag: runTag(c.config.Name),
+		Stdout: cmp.Or[io.Writer](c.config.Stdout, &c.output), Stderr: cmp.Or[io.Writer](c.config.Stderr, &c.output),
+	}
+}
+
+// program returns the commands of an instance, after it has written the templates for that.
+func (c *Commands) program(in *Instance) (all []process.Command) {
+	c.writeTemplates(in.Number)
+	now := func() float64 { return in.kafka.Trace.Seconds(time.Now()) }
+	for _, m := range in.members {
+		cmd := c.command(m.Args, in.Number, nil)
+		cmd.Gate = c.gate
+		if m.Name != "" {
+			labelled := &labelWriter{to: io.MultiWriter(&c.output, &in.output, &in.log), label: m.Name + " | "}
+			output := io.MultiWriter(labelled, c.log.Stream(m.Name, now))
+			cmd.Stdout, cmd.Stderr, cmd.Env = output, output, append(cmd.Env, "FENCEPOST_PROCESS="+m.Name)
+		} else if c.config.Stdout == nil && c.config.Stderr == nil {
+			output := io.MultiWriter(&c.output, &in.log, c.log.Stream("", now))
+			cmd.Stdout, cmd.Stderr = output, output
+		}
+		keepsNestedJars := c.useExtractedJar(&cmd, m.Args)
+		tuned, env := c.config.Tuning.begin(m.Name, cmd.Args, cmd.Env, keepsNestedJars)
+		if tuned != nil {
+			output := io.MultiWriter(cmd.Stdout, tuned)
+			cmd.Env, cmd.Stdout, cmd.Stderr, in.tuned = env, output, output, append(in.tuned, tuned)
+		}
+		all = append(all, cmd)
+	}
+	return all
+}
+
+func (c *Commands) writeTemplates(instance int) {
+	for _, t := range c.config.Templates {
+		if c.status.Err() == nil {
+			c.status.Fail(c.Variables.writeTemplate(t, instance))
+		}
+	}
+}
+
+// Start starts a command line, whose children live until the run ends. It returns nil if the run has failed.
+func (c *Commands) Start(line string) Process {
+	if c.status.Err() != nil {
+		return nil
+	}
+	g, err := c.machine.Start(c.command(process.Shell(line), 0, nil))
+	if c.status.Fail(err); err == nil {
+		c.helpers = append(c.helpers, g)
+	}
+	return g
+}
+
+// Check fails the run unless the command line of a flag has succeeded.
+func (c *Commands) Check(flag string, g Process) {
+	if c.status.Err() != nil {
+		return
+	}
+	if code, exited := g.ExitCode(); !exited || code != 0 {
+		g.Kill()
+		if !exited {
+			c.status.Fail(c.Errorf("%s did not end within --timeout %s", flag, c.config.Timeout))
+		}
+		c.status.Fail(c.Errorf("%s ended with exit code %d", flag, code))
+	}
+}
+
+// setUp runs Setup, and leaves its children running.
+func (c *Commands) setUp() {
+	if c.config.Setup == "" {
+		return
+	}
+	c.writeTemplates(0)
+	if g := c.Start(c.config.Setup); g != nil {
+		c.status.SleepUntil(c.config.Timeout, g.Exited(), nil)
+		c.Check("--setup", g)
+	}
+}
+
+// finish runs a command to its end, also if the run is interrupted. The error has what the command printed.
+func (c *Commands) finish(flag string, cmd process.Command, timeout time.Duration) error {
+	ctx, cancel := context.WithTimeout(context.Background(), timeout)
+	defer cancel()
+	output := &process.Tail{}
+	cmd.Stdout, cmd.Stderr = output, output
+	switch code, err := c.machine.Run(ctx, cmd); {
+	case err != nil:
+		return err
+	case ctx.Err() != nil:
+		return phrase.WithOutput(fmt.Sprintf("%s did not end within %s", flag, timeout), output.String())
+	case code != 0:
+		return phrase.WithOutput(fmt.Sprintf("%s ended with exit code %d", flag, code), output.String())
+	}
+	return nil
+}
+
+// commandTimeout is how long Teardown, Signal and Effects may take.
+const commandTimeout = 30 * time.Second
+
+func (c *Commands) tearDown() error {
+	if c.config.Teardown == "" || c.Variables.dir == "" {
+		return nil
+	}
+	return c.finish("--teardown", c.command(process.Shell(c.config.Teardown), 0, nil), commandTimeout)
+}
+
+// signalCommand returns a function that runs Signal for an instance, or nil if there is no such command. Any goroutine may call it.
+func (c *Commands) signalCommand(in *Instance) func(signal string) error {
+	if c.config.Signal == "" {
+		return nil
+	}
+	commands := map[string]process.Command{}
+	for _, signal := range []string{"KILL", "TERM", "STOP", "CONT"} {
+		own := map[string]string{"signal": signal, "instance": strconv.Itoa(copyOf(in.Number))}
+		if in.Name != "" {
+			own["process"] = in.Name
+		}
+		commands[signal] = c.command(process.Shell(c.config.Signal), in.Number, own)
+	}
+	return func(signal string) error { return c.finish("--signal "+signal, commands[signal], commandTimeout) }
+}
+
+// helperGrace is how long a server that Setup has started may take to shut down.
+const helperGrace = 2 * time.Second
+
+func (c *Commands) close() {
+	ctx, cancel := context.WithTimeout(context.Background(), helperGrace)
+	defer cancel()
+	for _, g := range c.helpers {
+		g.Terminate(ctx)
+	}
+	if c.config.Managed {
+		ctx, cancel := context.WithTimeout(context.Background(), helperGrace)
+		defer cancel()
+		c.machine.EndTagged(ctx, runTag(c.config.Name))
+	}
+	c.gate.Close()
+	for _, port := range c.Variables.ports {
+		ports.Release(port)
+	}
+	removeDir(c.Variables.dir)
+}
+
+// Output returns the end of what the commands have printed.
+func (c *Commands) Output() string { return c.output.String() }
+
+// Log returns the entries that the processes of the program have printed.
+func (c *Commands) Log() logs.Log { return c.log.Log() }
+
+// Errorf returns an error that ends with the output of the commands.
+func (c *Commands) Errorf(format string, args ...any) error {
+	return phrase.WithOutput(fmt.Sprintf(format, args...), c.Output())
+}

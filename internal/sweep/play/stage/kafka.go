@@ -1,0 +1,210 @@
+package stage
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trace"
+	"github.com/fencepostmq/fencepost/internal/wire"
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// Kafka is the broker of a run, as a Dependency.
+type Kafka struct {
+	Broker Broker
+	*Internals
+
+	status  *Status
+	run     string
+	numbers map[int32]int // of the instances, by port
+	removed int           // firings of rules that are gone
+}
+
+func newKafka(s *Status, b Broker, run string) *Kafka {
+	return &Kafka{Broker: b, Internals: internalsOf(b), status: s, run: run, numbers: map[int32]int{}}
+}
+
+// tellApart lets the trace know the instance of a connection by its port.
+func (k *Kafka) tellApart(instances []*Instance) {
+	var names []string
+	for _, in := range instances {
+		names = append(names, in.Name)
+	}
+	for i, listener := range k.Listeners() {
+		for _, address := range listener {
+			if i < len(instances) {
+				k.numbers[portNumber(address)] = i + 1
+			}
+		}
+	}
+	k.Trace.SetInstances(k.numberOf, names...)
+}
+
+func (k *Kafka) numberOf(c *wire.Conn) int { return max(trace.ReaderInstance, k.numbers[c.Port]) }
+
+// Name implements Dependency.
+func (k *Kafka) Name() string { return "" }
+
+func (k *Kafka) bootstrap(instance int) string {
+	if instance > trace.ReaderInstance {
+		return strings.Join(k.Listeners()[instance-1], ",")
+	}
+	return k.Broker.Bootstrap()
+}
+
+// Env implements Dependency.
+func (k *Kafka) Env(instance int) []string { return brokerEnv(k.Broker, k.bootstrap(instance), k.run) }
+
+// Placeholders implements Dependency.
+func (k *Kafka) Placeholders(instance int) map[string]string {
+	first, _, _ := strings.Cut(k.bootstrap(instance), ",")
+	return map[string]string{"brokers": k.bootstrap(instance), "brokers.port": first[strings.LastIndexByte(first, ':')+1:]}
+}
+
+// Arm adds a fault rule, unless the broker has started with it.
+func (k *Kafka) Arm(at cell.Point, a cell.Action) (Trap, error) {
+	t := &ruleTrap{kafka: k, rule: at.Rule(a), triggered: make(chan struct{})}
+	if _, err := k.Broker.Fired(t.rule); err != nil {
+		if err := k.Broker.Fault(t.rule); err != nil {
+			return nil, err
+		}
+	}
+	var ctx context.Context
+	ctx, t.stop = context.WithCancel(k.status.Context())
+	go func() {
+		if k.Broker.WaitFired(ctx, t.rule, 1) == nil {
+			close(t.triggered)
+		}
+	}()
+	return t, nil
+}
+
+// Fired counts the user's rules, too.
+func (k *Kafka) Fired() int {
+	n := k.removed
+	for _, f := range k.Broker.Faults() {
+		n += f.Fired
+	}
+	return n
+}
+
+// Close implements Dependency.
+func (k *Kafka) Close() error { return k.Broker.Close() }
+
+// A ruleTrap is a fault rule.
+type ruleTrap struct {
+	kafka     *Kafka
+	rule      string
+	triggered chan struct{}
+	stop      context.CancelFunc // nil once the rule is removed
+	fired     int
+}
+
+func (t *ruleTrap) Triggered() <-chan struct{} { return t.triggered }
+
+func (t *ruleTrap) Fired() int {
+	if t.stop != nil {
+		n, _ := t.kafka.Broker.Fired(t.rule) // 0 if the program has removed the rule
+		t.fired = max(t.fired, n)
+	}
+	return t.fired
+}
+
+func (t *ruleTrap) Release() {
+	if t.stop == nil {
+		return
+	}
+	t.kafka.removed += t.Fired()
+	t.stop()
+	t.stop = nil
+	t.kafka.Broker.RemoveFault(t.rule) //nolint:errcheck // the program may have removed it
+}
+
+func (t *ruleTrap) Drop() { t.Release() }
+
+// Rebalance lets all groups of the program rebalance, and returns their names.
+func (k *Kafka) Rebalance() (groups []string) {
+	for group := range k.Trace.State().Groups {
+		if k.Broker.Rebalance(group) == nil {
+			groups = append(groups, group)
+		}
+	}
+	slices.Sort(groups)
+	return groups
+}
+
+// RemoveMembers frees partitions at once, which Kafka would do after the session timeout.
+func (k *Kafka) RemoveMembers(members []trace.Member) {
+	for _, m := range members {
+		k.Broker.RemoveMembers(k.status.Context(), m.Group, m.ID) //nolint:errcheck // it may have left
+	}
+}
+
+// EndShareSessions releases the records that members of share groups have acquired, which Kafka would do when their locks expire.
+// Leaving the group does not release them.
+func (k *Kafka) EndShareSessions(members []trace.Member) {
+	k.status.Fail(k.WithClient(k.status.Context(), func(ctx context.Context, client *kgo.Client) error {
+		cluster, err := (&kmsg.MetadataRequest{Topics: []kmsg.MetadataRequestTopic{}}).RequestWith(ctx, client)
+		if err != nil {
+			return err
+		}
+		for _, b := range cluster.Brokers {
+			for _, m := range members {
+				end := &kmsg.ShareAcknowledgeRequest{GroupID: &m.Group, MemberID: &m.ID, ShareSessionEpoch: -1}
+				if _, err := end.RequestWith(ctx, client.Broker(int(b.NodeID))); err != nil { // a broker without the session responds with an error code
+					return err
+				}
+			}
+		}
+		return nil
+	}))
+}
+
+// EmptyGroups removes all members that are not static from the groups of the program, also those that have not finished joining.
+func (k *Kafka) EmptyGroups() {
+	for group := range k.Trace.State().Groups {
+		k.Broker.RemoveMembers(k.status.Context(), group) //nolint:errcheck // otherwise their sessions end
+	}
+}
+
+// DeleteGroup deletes a group with its offsets, unless it has members.
+func (k *Kafka) DeleteGroup(group string) {
+	k.status.Fail(k.WithClient(k.status.Context(), func(ctx context.Context, client *kgo.Client) error {
+		_, err := kadm.NewClient(client).DeleteGroups(ctx, group)
+		return err
+	}))
+}
+
+// Rewind sets each group that has committed some records back to the first of them. The groups must have no members.
+func (k *Kafka) Rewind(records []trace.Location) {
+	state, byGroup := k.Trace.State(), map[string]kadm.Offsets{}
+	for _, at := range slices.Backward(records) {
+		for group := range state.Inputs[at.Partition].Groups {
+			offsets, p := byGroup[group], at.Partition
+			offsets.Delete(p.Topic, p.Partition)
+			offsets.AddOffset(p.Topic, p.Partition, at.Offset, -1)
+			byGroup[group] = offsets
+		}
+	}
+	for group, offsets := range byGroup {
+		k.status.Fail(k.WithClient(k.status.Context(), func(ctx context.Context, client *kgo.Client) error {
+			return kadm.NewClient(client).CommitAllOffsets(ctx, group, offsets)
+		}))
+	}
+}
+
+// AbortAbandoned aborts the transactions that dead processes have left open, and returns their ids.
+func (k *Kafka) AbortAbandoned() (aborted []string) {
+	state := k.Trace.State()
+	for _, id := range state.Abandoned() {
+		if k.Broker.AbortTransaction(k.status.Context(), id) == nil { // otherwise it has timed out
+			aborted = append(aborted, id)
+		}
+		k.Trace.EndTransaction(id)
+	}
+	return aborted
+}

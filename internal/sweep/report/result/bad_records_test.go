@@ -1,0 +1,61 @@
+package result
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
+	"github.com/fencepostmq/fencepost/internal/sweep/judge"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/note"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
+	"github.com/fencepostmq/fencepost/internal/sweep/program/pace"
+)
+
+func atBadRecord(fault string, p judge.Problem) CellResult {
+	return CellResult{Cell: cell.New("input", cell.Before, fault, cell.First, ""), Outcome: p.Outcome, Problems: []judge.Problem{p}}
+}
+
+func TestForbidAtBadRecords(t *testing.T) {
+	program, err := spec.New(spec.Program{Command: []string{"service"}}, pace.Timers{}, 0, func(string) {})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, c := range []struct {
+		fault        string
+		outcome      cell.Outcome
+		note, forbid string
+		passes       bool
+	}{
+		{cell.Garbage, cell.Blocked, note.Blocked, note.Blocked, false},
+		{cell.Garbage, cell.Blocked, note.Blocked, note.AnyBlock, false},
+		{cell.EmptyObject, cell.Blocked, note.AnyBlock, note.AnyBlock, false},
+		{cell.EmptyObject, cell.Blocked, note.AnyBlock, note.Blocked, true},
+		{cell.Unstorable, cell.Undecided, note.Differs, note.Undecided, true},
+		{cell.Unstorable, cell.Moved, note.NewTopic, note.Moved, true},
+		{cell.Unstorable, cell.Moved, note.NewTopic, note.NewTopic, true},
+	} {
+		t.Run(c.fault+" with "+c.forbid, func(t *testing.T) {
+			r := Result{Cells: []CellResult{atBadRecord(c.fault, judge.Problem{Outcome: c.outcome})}}
+			r.Cells[0].notes = []note.Note{{Name: c.note}}
+			r.Conclude(&baseline.Baseline{Spec: program}, nil, []string{c.forbid})
+			r.Summarize()
+			showsBlock := slices.ContainsFunc(r.Findings, func(f Finding) bool { return f.Outcome == cell.Blocked })
+			if r.Passed() != c.passes || showsBlock == c.passes {
+				t.Errorf("passed: %t, want %t; the block is a finding: %t", r.Passed(), c.passes, showsBlock)
+			}
+		})
+	}
+}
+
+func TestBaselineOfGarbage(t *testing.T) {
+	loss := judge.Problem{Outcome: cell.Lost, Sink: "orders", Breaks: true}
+	earlier := atBadRecord(cell.Garbage, loss)
+	for _, fault := range []string{cell.EmptyObject, cell.Unstorable} {
+		c := atBadRecord(fault, loss)
+		c.conclude(Excuses{Known: earlier.bugs()})
+		if c.Breaks {
+			t.Errorf("the loss in %s is not known", fault)
+		}
+	}
+}

@@ -1,0 +1,183 @@
+package result
+
+import (
+	"slices"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/compare/phrase"
+	"github.com/fencepostmq/fencepost/internal/sweep/faults"
+	"github.com/fencepostmq/fencepost/internal/sweep/judge"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
+	"github.com/fencepostmq/fencepost/internal/text"
+)
+
+// This file compares the bugs of a sweep with those of an earlier report. It has no clock and no I/O.
+
+// Changes are the differences from an earlier report.
+type Changes struct {
+	File         string   `json:"file"`
+	InputChanged bool     `json:"input_changed,omitempty"`
+	Bugs         []Change `json:"bugs"`
+
+	Findings  []ChangedFinding `json:"findings"`
+	NotesGone []string         `json:"notes_gone,omitempty"` // by name
+
+	earlier *Result
+}
+
+// A Change is what has become of a bug.
+type Change struct {
+	Bug
+	Status Status   `json:"status"`
+	Cells  []string `json:"cells"` // that show it, or showed it before
+	// Untried says that the earlier sweep has tried none of these cells, or has not compared the output.
+	Untried bool `json:"not_tried_before,omitempty"`
+}
+
+// A Status says whether a bug is in the earlier sweep, in this one, or in both.
+type Status string
+
+// The statuses, in the order of a report.
+const (
+	BugNew      Status = "new"
+	Unconfirmed Status = "not confirmed" // it is new, but only one run has shown it
+	StillThere  Status = "still there"
+	NotTried    Status = "not tried"
+	BugGone     Status = "gone"
+	NewAllowed  Status = "new, but allowed"
+)
+
+var statuses = []Status{BugNew, Unconfirmed, StillThere, NotTried, BugGone, NewAllowed}
+
+// Count returns how many findings have a status.
+func (c *Changes) Count(s Status) int {
+	return len(slices.DeleteFunc(slices.Clone(c.Findings), func(f ChangedFinding) bool { return f.Status != s }))
+}
+
+// A tally has the bugs of some cells.
+type tally struct {
+	order []Bug
+	cells map[Bug][]string
+}
+
+// tallyOf returns the problems that match, by bug.
+func tallyOf(cells []CellResult, matches func(*judge.Problem) bool) tally {
+	t := tally{cells: make(map[Bug][]string)}
+	for _, c := range cells {
+		for _, p := range c.Problems {
+			if b := bugOf(p, c.Cell); matches(&p) {
+				t.order, t.cells[b] = text.AppendNew(t.order, b), text.AppendNew(t.cells[b], c.Name())
+			}
+		}
+	}
+	return t
+}
+
+func (t tally) has(b Bug) bool { return len(t.cells[b]) > 0 }
+
+// KnownBugs returns the bugs of an earlier report, which may be nil.
+func KnownBugs(earlier *Result) []Bug {
+	if earlier == nil {
+		return nil
+	}
+	return tallyOf(earlier.Cells, (*judge.Problem).IsBug).order
+}
+
+// CellsWithBugs returns the names of the cells in which an earlier report has a bug.
+func CellsWithBugs(earlier *Result) (names []string) {
+	for _, c := range earlier.Cells {
+		if len(c.bugs()) > 0 {
+			names = append(names, c.Name())
+		}
+	}
+	return names
+}
+
+// isConfirmed reports whether two runs have shown a bug.
+func isConfirmed(b Bug, cells []CellResult) bool {
+	runs := 0
+	for _, c := range cells {
+		runs += len(slices.DeleteFunc(slices.Clone(c.bugsOfRuns), func(other Bug) bool { return other != b }))
+	}
+	return runs >= 2
+}
+
+// maxWitnesses is the number of cells that run again for a bug that seems gone.
+const maxWitnesses = 3
+
+// witnesses returns the indexes of the cells that would show an earlier bug: those that have shown it. If the program no longer has any of
+// them, because its calls have changed, those with the same class of fault stand in. It returns none if a cell that has shown it was left out.
+func witnesses(b Bug, showed []string, cells []CellResult, plan []string) (indexes []int) {
+	showed = slices.DeleteFunc(slices.Clone(showed), func(name string) bool { return !slices.Contains(plan, name) })
+	for i, c := range cells {
+		if slices.Contains(showed, c.Name()) || len(showed) == 0 && faults.Of(cell.Cell{Fault: c.Fault}).Class == b.Class {
+			indexes = append(indexes, i)
+		}
+	}
+	if len(indexes) < len(showed) {
+		return nil
+	}
+	return indexes
+}
+
+// ToRunAgain returns the indexes of the cells that have to run once more before a bug is called gone or new.
+func ToRunAgain(earlier *Result, cells []CellResult, plan []string) (indexes []int) {
+	before, now := tallyOf(earlier.Cells, (*judge.Problem).IsBug), tallyOf(cells, (*judge.Problem).IsBug)
+	for _, b := range before.order {
+		if all := witnesses(b, before.cells[b], cells, plan); !now.has(b) {
+			indexes = append(indexes, all[:min(len(all), maxWitnesses)]...)
+		}
+	}
+	for _, b := range now.order {
+		if !before.has(b) && !isConfirmed(b, cells) {
+			indexes = append(indexes, slices.IndexFunc(cells, func(c CellResult) bool { return c.Name() == now.cells[b][0] }))
+		}
+	}
+	slices.Sort(indexes)
+	return slices.Compact(indexes)
+}
+
+// compares reports whether a sweep has compared an output. Problems without one, and those of the verdict, always count as compared.
+func (r *Result) compares(sink string) bool {
+	return sink == "" || slices.ContainsFunc(r.Compared, func(s compare.Sink) bool { return phrase.UserName(s.Name) == sink && s.Method != compare.NotAtAll })
+}
+
+// CompareWith sets Changes to the differences from an earlier sweep. plan has the names of all cells that the program has now.
+// isEnded says that all chosen cells have run.
+func (r *Result) CompareWith(earlier *Result, file string, plan []string, isEnded bool) {
+	r.Changes = r.changesSince(earlier, file, plan, isEnded)
+	excuseUnconfirmed(r.Cells, r.Changes)
+}
+
+func (r *Result) changesSince(earlier *Result, file string, plan []string, isEnded bool) *Changes {
+	c := &Changes{File: file, Bugs: []Change{}, earlier: earlier}
+	c.InputChanged = r.Input != earlier.Input || !slices.Equal(r.InputTopics, earlier.InputTopics) || earlier.InputHash != "" && earlier.InputHash != r.InputHash
+	anyProblem := func(p *judge.Problem) bool { return p.Outcome != cell.CouldNotRun }
+	before, now, seenBefore, seenNow := tallyOf(earlier.Cells, (*judge.Problem).IsBug), tallyOf(r.Cells, (*judge.Problem).IsBug), tallyOf(earlier.Cells, anyProblem), tallyOf(r.Cells, anyProblem)
+	for _, b := range seenNow.order {
+		change := Change{Bug: b, Status: BugNew, Cells: seenNow.cells[b]}
+		wasTried := func(c CellResult) bool { return c.IsDecided() && slices.Contains(change.Cells, c.Name()) }
+		change.Untried = r.compares(b.Sink) && !earlier.compares(b.Sink) || !slices.ContainsFunc(earlier.Cells, wasTried)
+		switch {
+		case before.has(b):
+			change.Status, change.Untried = StillThere, false
+		case !now.has(b) && seenBefore.has(b):
+			continue
+		case !now.has(b):
+			change.Status = NewAllowed
+		case isEnded && !isConfirmed(b, r.Cells):
+			change.Status = Unconfirmed
+		}
+		c.Bugs = append(c.Bugs, change)
+	}
+	for _, b := range slices.DeleteFunc(before.order, seenNow.has) {
+		change := Change{Bug: b, Status: NotTried, Cells: before.cells[b]}
+		isSeen := r.compares(b.Sink) || !earlier.compares(b.Sink) // neither compares dead letters, which only their own cell judges
+		if isEnded && isSeen && slices.ContainsFunc(witnesses(b, change.Cells, r.Cells, plan), func(i int) bool { return r.Cells[i].IsDecided() }) {
+			change.Status = BugGone
+		}
+		c.Bugs = append(c.Bugs, change)
+	}
+	slices.SortStableFunc(c.Bugs, func(a, b Change) int { return slices.Index(statuses, a.Status) - slices.Index(statuses, b.Status) })
+	return c
+}

@@ -1,0 +1,236 @@
+package result
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/fencepostmq/fencepost/internal/lists"
+	"github.com/fencepostmq/fencepost/internal/sweep/compare/phrase"
+	"github.com/fencepostmq/fencepost/internal/sweep/faults"
+	"github.com/fencepostmq/fencepost/internal/sweep/judge"
+	"github.com/fencepostmq/fencepost/internal/sweep/judge/cause"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
+	"github.com/fencepostmq/fencepost/internal/text"
+)
+
+// This file groups the problems of all cells by what has to change.
+
+// A Finding is one mistake in one place of a process, with the problems of all cells that it explains. Its Problem is that of the first cell.
+type Finding struct {
+	judge.Problem
+	Cells   []string `json:"cells"`
+	Sinks   []string `json:"sinks,omitempty"`  // of all its problems
+	Kinds   []string `json:"kinds,omitempty"`  // the same, if the mistake is one of a handler and the input has several kinds
+	Moments []string `json:"moments"`          // what happened in these cells, each once
+	Repeat  string   `json:"repeat,omitempty"` // the command for Result.RepeatOf; the caller of sweep.Run sets it
+
+	members []cellProblem
+}
+
+// A cellProblem is a problem in its cell.
+type cellProblem struct {
+	*judge.Problem
+	cell    *CellResult
+	handler lists.Position // the same for problems in one handler; none if it may be any
+
+	isInEveryKind bool // see showsInEveryKind
+}
+
+// Cell returns the result of the first cell of a finding.
+func (r *Result) Cell(f *Finding) *CellResult {
+	return &r.Cells[slices.IndexFunc(r.Cells, func(c CellResult) bool { return c.Name() == f.Cells[0] })]
+}
+
+// FindingsOf returns the bugs first. A stall and what is undecided are findings, although they may break nothing.
+func FindingsOf(cells []CellResult) []Finding {
+	all := []Finding{}
+	for _, s := range sightingsOf(cells) {
+		i := slices.IndexFunc(all, func(f Finding) bool { return f.hasCauseOf(s.Problem) && f.mayBeIn(s) })
+		if i < 0 {
+			i = slices.IndexFunc(all, func(f Finding) bool { return slices.ContainsFunc(f.members, s.follows) })
+		}
+		if i < 0 {
+			i, all = len(all), append(all, Finding{Problem: *s.Problem})
+		}
+		all[i].add(s)
+	}
+	all = joinSharedCode(all)
+	order := append([]string{string(cell.Lost), string(cell.HalfDone), string(cell.Unexpected), string(cell.WrongValue)}, cell.OutcomeNames()...)
+	const (
+		breakingBug = iota
+		knownBug
+		warning
+		undecided
+	)
+	rank := func(f Finding) int {
+		switch {
+		case f.Breaks && f.IsBug():
+			return breakingBug
+		case f.IsBug():
+			return knownBug
+		case f.Outcome != cell.Undecided:
+			return warning
+		}
+		return undecided
+	}
+	slices.SortStableFunc(all, func(a, b Finding) int {
+		return cmp.Or(rank(a)-rank(b), slices.Index(order, string(a.Outcome))-slices.Index(order, string(b.Outcome)))
+	})
+	return all
+}
+
+// isWarning reports whether a problem is a finding even if it breaks nothing.
+func isWarning(p *judge.Problem) bool {
+	return p.Warns || p.Outcome == cell.Stalled || p.Outcome == cell.Undecided
+}
+
+// sightingsOf returns the problems that are best at explaining their finding first. Among equals, that is the one which can be repeated most reliably.
+func sightingsOf(cells []CellResult) (all []cellProblem) {
+	for i := range cells {
+		for j := range cells[i].Problems {
+			if p := &cells[i].Problems[j]; p.Breaks || p.IsBug() || isWarning(p) {
+				all = append(all, cellProblem{Problem: p, cell: &cells[i]})
+			}
+		}
+	}
+	setHandlers(all)
+	for i, s := range all {
+		all[i].isInEveryKind = s.handler.IsSet() && showsInEveryKind(s, cells)
+	}
+	const (
+		explainedBreak = iota
+		explained
+		unexplainedBreak
+		unexplained
+	)
+	standing := func(s cellProblem) int {
+		switch {
+		case s.Mistake != "" && s.Breaks:
+			return explainedBreak
+		case s.Mistake != "":
+			return explained
+		case s.Breaks:
+			return unexplainedBreak
+		}
+		return unexplained
+	}
+	const (
+		knownHandler = iota
+		anyHandler
+	)
+	precision := func(s cellProblem) int {
+		if s.handler.IsSet() {
+			return knownHandler
+		}
+		return anyHandler
+	}
+	slices.SortStableFunc(all, func(a, b cellProblem) int {
+		return cmp.Or(standing(a)-standing(b), cmp.Compare(a.Reach, b.Reach), precision(a)-precision(b), a.cell.flakiness()-b.cell.flakiness())
+	})
+	return all
+}
+
+// hasCauseOf takes a problem that names no process for one of any.
+func (f *Finding) hasCauseOf(p *judge.Problem) bool {
+	if f.IsBug() && p.IsBug() && p.Mistake != "" {
+		return f.Mistake == p.Mistake && (f.Process == p.Process || f.Process == "" || p.Process == "")
+	}
+	return f.CauseKey() == p.CauseKey()
+}
+
+// follows reports whether damage without a known cause belongs to another problem: it is in the same run, or the same kind of fault
+// does the same harm to the same output.
+func (s cellProblem) follows(other cellProblem) bool {
+	if s.Mistake == cause.CommitsAtShutdown { // a program that gives up in any outage does so after SIGTERM, too
+		return other.cell.Fault == cell.Outage && other.Sink == s.Sink && harmOf(other.Problem) == cell.Lost
+	}
+	if s.Mistake != "" || !s.IsBug() || !other.IsBug() || harmOf(s.Problem) == "" || harmOf(other.Problem) == "" {
+		return false
+	}
+	isAlike := s.Sink == other.Sink && harmOf(s.Problem) == harmOf(other.Problem) && s.kindOfFault() == other.kindOfFault()
+	return s.cell == other.cell || isAlike && !s.isInOtherHandlerThan(other)
+}
+
+// kindOfFault takes a pause for a stop, because in both another process goes on from the commits of the first.
+func (s cellProblem) kindOfFault() cell.FaultClass {
+	if t := faults.Of(s.cell.Cell).Class; t != cell.ClassPause {
+		return t
+	}
+	return cell.ClassStop
+}
+
+// harmOf returns "" for a problem that is no damage in an output.
+func harmOf(p *judge.Problem) cell.Outcome {
+	switch {
+	case p.Verdict != "":
+		return ""
+	case p.Outcome == cell.Lost, p.Outcome == cell.HalfDone, p.Direction == phrase.Direction(false):
+		return cell.Lost
+	case p.Outcome == cell.Duplicated, p.Direction == phrase.Direction(true):
+		return cell.Duplicated
+	case p.Outcome == cell.WrongValue, p.Outcome == cell.Unexpected:
+		return p.Outcome
+	}
+	return ""
+}
+
+// add makes a finding new if any of its problems is.
+func (f *Finding) add(s cellProblem) {
+	f.members = append(f.members, s)
+	f.Cells, f.Moments = text.AppendNew(f.Cells, s.cell.Name()), text.AppendNew(f.Moments, faults.MomentOf(s.cell.Cell, s.cell.Call)+s.cell.addedFault)
+	if s.Sink != "" {
+		f.Sinks = text.AppendNew(f.Sinks, s.Sink)
+	}
+	if s.handler.IsSet() && s.Kind != "" && f.Mistake.IsOfHandler() {
+		f.Kinds = text.AppendNew(f.Kinds, s.Kind)
+	}
+	f.Breaks = f.Breaks || s.Breaks
+	f.Known = !f.Breaks && (f.Known || s.Known)
+	f.Unconfirmed = !f.Breaks && !f.Known && f.Unconfirmed
+}
+
+// bugs returns what a baseline has of a finding.
+func (f *Finding) bugs() (all []Bug) {
+	for _, s := range f.members {
+		all = text.AppendNew(all, bugOf(*s.Problem, s.cell.Cell))
+	}
+	return all
+}
+
+// withdrawIgnores keeps each problem from offering --ignore for an output that has lost a record in any cell.
+func withdrawIgnores(all []cellProblem) {
+	hasLoss := map[string]bool{}
+	for _, s := range all {
+		if s.IsBug() && s.Outcome == cell.Lost {
+			hasLoss[s.Sink] = true
+		}
+	}
+	for _, s := range all {
+		if s.Sink != "" && hasLoss[s.Sink] {
+			s.WithdrawIgnore()
+		}
+	}
+}
+
+// Summarize counts the broken cells, and groups their problems.
+func (r *Result) Summarize() {
+	withdrawIgnores(sightingsOf(r.Cells))
+	for _, c := range r.Cells {
+		if c.Breaks {
+			r.Broken++
+		}
+		if c.Breaks && c.Outcome == cell.CouldNotRun {
+			r.CouldNotRun++
+		}
+	}
+	r.Findings = FindingsOf(r.Cells)
+	for i := range r.Findings {
+		r.Findings[i].Number = i + 1
+		for _, s := range r.Findings[i].members {
+			s.Number = i + 1
+		}
+	}
+	if r.Changes != nil {
+		r.Changes.group(r)
+	}
+}

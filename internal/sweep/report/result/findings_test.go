@@ -1,0 +1,61 @@
+package result
+
+import (
+	"testing"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/compare/phrase"
+	"github.com/fencepostmq/fencepost/internal/sweep/judge"
+	"github.com/fencepostmq/fencepost/internal/sweep/judge/cause"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
+)
+
+func TestUnknownCauseJoinsOnlyTheSameKindOfFault(t *testing.T) {
+	lost := func(fault string, m cause.Mistake) CellResult {
+		p := judge.Problem{Outcome: cell.Lost, Breaks: true, Sink: "invoices", Mistake: m}
+		return CellResult{Cell: cell.New("produce", cell.Before, fault, cell.First, ""), Problems: []judge.Problem{p}}
+	}
+	for fault, want := range map[string]int{cell.Kill: 2, cell.Disconnect: 1} {
+		if got := FindingsOf([]CellResult{lost(cell.Fatal, cause.CommitsPastFailure), lost(fault, "")}); len(got) != want {
+			t.Errorf("%s: %d findings, want %d", fault, len(got), want)
+		}
+	}
+}
+
+func TestFindingsOfMistakes(t *testing.T) {
+	at := func(fault, process string, m cause.Mistake, o cell.Outcome) CellResult {
+		p := judge.Problem{Outcome: o, Breaks: true, Sink: "invoices", Mistake: m, Process: process, Cause: fault}
+		return CellResult{Cell: cell.New("produce", cell.Before, fault, cell.First, ""), Problems: []judge.Problem{p}}
+	}
+	first := at(cell.Kill, "billing", cause.CommitsEarly, cell.Lost)
+	for name, c := range map[string]struct {
+		second CellResult
+		want   int
+	}{
+		"the same mistake at another fault":  {at(cell.Fatal, "billing", cause.CommitsEarly, cell.Lost), 1},
+		"the same mistake of any process":    {at(cell.Fatal, "", cause.CommitsEarly, cell.Lost), 1},
+		"the same mistake of another one":    {at(cell.Fatal, "relay", cause.CommitsEarly, cell.Lost), 2},
+		"another mistake with the same harm": {at(cell.Kill, "billing", cause.ForgetsState, cell.Lost), 2},
+	} {
+		if got := FindingsOf([]CellResult{first, c.second}); len(got) != c.want {
+			t.Errorf("%s: %d findings, want %d", name, len(got), c.want)
+		}
+	}
+	if got := FindingsOf([]CellResult{at(cell.Kill, "", "", cell.Lost), at(cell.Fatal, "", "", cell.Duplicated)}); len(got) != 2 {
+		t.Errorf("two unknown causes give %d findings", len(got))
+	}
+}
+
+func TestNoIgnoreAfterLoss(t *testing.T) {
+	const offer = "it ran twice; if that table may differ, use --ignore ledger"
+	for sink, want := range map[string]string{"ledger": "it ran twice", "audit": offer} {
+		r := &Result{Cells: []CellResult{
+			{Problems: []judge.Problem{{Outcome: cell.Lost, Breaks: true, Sink: sink}}},
+			{Problems: []judge.Problem{{Outcome: cell.Duplicated, Breaks: true, Sink: "ledger"}}},
+		}}
+		r.Cells[1].Problems[0].SetBecause(phrase.Say("it ran twice").With(phrase.OfferIgnore("if that table may differ", "ledger")))
+		withdrawIgnores([]cellProblem{{Problem: &r.Cells[0].Problems[0]}, {Problem: &r.Cells[1].Problems[0]}})
+		if got := r.Cells[1].Problems[0].Because; got != want {
+			t.Errorf("after a loss in %s: got %q", sink, got)
+		}
+	}
+}

@@ -1,0 +1,145 @@
+package result
+
+import (
+	"slices"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/judge"
+	"github.com/fencepostmq/fencepost/internal/sweep/judge/cause"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/note"
+)
+
+// This file has what the scheduler asks before it runs a cell again, and combines the runs of one cell.
+
+// NeedsRepeat reports whether a second run tells more about a cell. A program that fails has already done so many times.
+func (c *CellResult) NeedsRepeat() bool {
+	if c.Fault == cell.KeyOrder {
+		return false // it only reports the runs without faults
+	}
+	if c.Outcome == cell.Hung || c.Outcome == cell.ProgramFailed {
+		return false
+	}
+	return c.Breaks && c.compared
+}
+
+// IsConfirmed reports whether a cell breaks, and another run would not tell more.
+func (c *CellResult) IsConfirmed() bool {
+	if !c.Breaks {
+		return false
+	}
+	brokeInSecondRun := c.BrokeAgain != nil && *c.BrokeAgain
+	return brokeInSecondRun || c.BrokenRuns > 1 || !c.NeedsRepeat()
+}
+
+// HasDamage reports whether a bug of a cell is in its outputs.
+func (c *CellResult) HasDamage() bool {
+	return slices.ContainsFunc(c.Problems, func(p judge.Problem) bool { return p.IsBug() && harmOf(&p) != "" })
+}
+
+// Repeats returns the problems of a cell in which work is done twice. The cell may be nil.
+func (c *CellResult) Repeats() (all []judge.Problem) {
+	for i := 0; c != nil && i < len(c.Problems); i++ {
+		if harmOf(&c.Problems[i]) == cell.Duplicated {
+			all = append(all, c.Problems[i])
+		}
+	}
+	return all
+}
+
+// CallsFor reports whether a cell calls for a postponed fault, see Fault.Follows.
+func (c *CellResult) CallsFor(fault string) bool { return slices.Contains(c.followUps, fault) }
+
+// Doubled returns the outputs that are doubled by the run that delivers all input again.
+func (c *CellResult) Doubled() []compare.Difference { return c.doubled }
+
+// SideSinks returns the sinks outside the usual flow that the run has written to.
+func (c *CellResult) SideSinks() []string { return c.sideSinks }
+
+// AddSecondRun records whether a broken cell has broken again.
+func (c *CellResult) AddSecondRun(again CellResult) {
+	c.BrokeAgain = new(again.Breaks)
+	c.Seconds += again.Seconds
+	c.bugsOfRuns = append(c.bugsOfRuns, again.bugsOfRuns...)
+}
+
+// KeepNotesOf adds the notes of a run that c replaces.
+func (c *CellResult) KeepNotesOf(first CellResult) { c.notes = slices.Concat(first.notes, c.notes) }
+
+// KeepFollowUpsOf lets c call for the same faults as a run that it replaces.
+func (c *CellResult) KeepFollowUpsOf(first CellResult) { c.followUps = first.followUps }
+
+// Join returns the result of a cell after another run. It is that of the run that says most, with the other bugs of both.
+func (c CellResult) Join(other CellResult) CellResult {
+	const (
+		breaks = iota
+		hasBug
+		hasProblem
+		passes
+		showsNothing
+	)
+	rank := func(r *CellResult) int {
+		switch {
+		case r.Breaks:
+			return breaks
+		case len(r.bugs()) > 0:
+			return hasBug
+		case len(r.Problems) > 0:
+			return hasProblem
+		case r.IsDecided():
+			return passes
+		}
+		return showsNothing
+	}
+	if rank(&other) < rank(&c) {
+		c, other = other, c
+	}
+	c.Seconds, c.notes, c.bugsOfRuns = c.Seconds+other.Seconds, slices.Concat(c.notes, other.notes), slices.Concat(c.bugsOfRuns, other.bugsOfRuns)
+	c.Runs, c.BrokenRuns = c.Runs+other.Runs, c.BrokenRuns+other.BrokenRuns
+	c.followUps = slices.Concat(c.followUps, other.followUps)
+	known := c.bugs()
+	for _, p := range other.Problems {
+		if p.IsBug() && !slices.Contains(known, bugOf(p, c.Cell)) {
+			c.Problems, c.Report = append(slices.Clip(c.Problems), p), c.Report+"\n"+p.Lines("")
+			c.hasAdvice = c.hasAdvice || p.Advice != ""
+		}
+	}
+	return c
+}
+
+// JudgeInOrder decides about a cell that has lacked a record with its files side by side, and has run again with each file whole before the next.
+func JudgeInOrder(first, again CellResult, topics []string) CellResult {
+	first.Seconds += again.Seconds
+	if len(again.bugsOfRuns) > 0 {
+		first.BrokeAgain, first.bugsOfRuns = new(true), append(first.bugsOfRuns, again.bugsOfRuns...)
+	}
+	if len(again.bugsOfRuns) > 0 || again.Outcome == cell.NotReached {
+		return first
+	}
+	return BlameOrder(first, topics, "the cell passes if each input file is whole before the next")
+}
+
+// BlameOrder makes the problems of a cell undecided that the order of several inputs can explain.
+func BlameOrder(c CellResult, topics []string, why string) CellResult {
+	c.notes = append(slices.Clip(c.notes), note.OfTopicOrder(topics))
+	for i, p := range c.Problems {
+		if DependsOnOrder(p) {
+			c.Problems[i] = judge.Problem{
+				Outcome: cell.Undecided, Sink: p.Sink, Records: p.Records, Names: p.Names, Log: p.Log, Key: "order", Text: p.Text + "; " + why,
+				Advice: "if a record may arrive before the one that it needs from another topic, keep it until then; if it cannot, this cell is no concern",
+			}
+		}
+	}
+	c.rewriteReport()
+	c.bugsOfRuns = c.bugs()
+	return c
+}
+
+// DependsOnOrder reports whether the order of several inputs can explain a problem.
+func DependsOnOrder(p judge.Problem) bool {
+	if !p.IsBug() || p.Mistake == cause.BeginsLate {
+		return false
+	}
+	mayBeEmptyJoin := p.Outcome == cell.WrongValue && p.Direction == "" && p.Mistake == "" // an amount has no such excuse
+	return p.Outcome == cell.Lost || p.Outcome == cell.Unexpected || mayBeEmptyJoin
+}

@@ -1,0 +1,235 @@
+// Package result has the result of a sweep: its cells, the findings that group their problems, what was tested and what was not,
+// and the changes since an earlier report. Its types are those of the JSON report.
+//
+// It runs no program, and does not know how cells are chosen or scheduled.
+package result
+
+import (
+	"slices"
+
+	"github.com/fencepostmq/fencepost/internal/lists"
+	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
+	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/compare/phrase"
+	"github.com/fencepostmq/fencepost/internal/sweep/faults"
+	"github.com/fencepostmq/fencepost/internal/sweep/judge"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/note"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
+	"github.com/fencepostmq/fencepost/internal/text"
+	"github.com/fencepostmq/fencepost/internal/verdict"
+)
+
+// A Result is the result of a sweep.
+type Result struct {
+	Command   []string      `json:"command"` // or NAME=COMMAND of each process
+	Processes []string      `json:"processes,omitempty"`
+	Seed      uint64        `json:"seed"`
+	Workload  cell.Workload `json:"workload"`
+	Cells     []CellResult  `json:"cells"`
+	Broken    int           `json:"broken"`
+	Planned   int           `json:"planned"` // cells, also if the sweep was interrupted
+	Findings  []Finding     `json:"findings"`
+
+	Service      bool           `json:"service"`
+	AtLeastOnce  bool           `json:"at_least_once,omitempty"` // duplicates are allowed
+	Input        int            `json:"input,omitempty"`         // records
+	Requests     int            `json:"requests,omitempty"`      // of --requests
+	InputTopics  []string       `json:"input_topics,omitempty"`
+	InputHash    string         `json:"input_hash,omitempty"`
+	MayRepeat    []string       `json:"may_repeat,omitempty"` // the compared outputs in which duplicates are allowed
+	Compared     []compare.Sink `json:"compared,omitempty"`
+	ExpiringKeys []string       `json:"expiring_keys,omitempty"` // the tables of the keys of Redis that have a time to live, and so are not compared
+	OtherKeys    []string       `json:"other_keys,omitempty"`    // those in which a difference is only a note
+	NotCompared  []string       `json:"not_compared,omitempty"`  // topics that the program writes
+
+	// WithoutFaults says how many outputs the records have in those runs, each a phrase.
+	WithoutFaults []string `json:"without_faults,omitempty"`
+	InOrder       bool     `json:"in_order,omitempty"` // each input file is fed whole before the next
+
+	Kinds []CoveredKind `json:"kinds,omitempty"` // of records or requests
+
+	Tried    []string       `json:"tried"` // each a phrase, such as: a rebalance
+	NotTried []cell.Untried `json:"not_tried"`
+	Notes    []note.Note    `json:"notes"`
+	Untested []string       `json:"untested,omitempty"`  // the processes, topics, tables, kinds and writes that a pass says nothing about, each a phrase
+	TestWith string         `json:"test_with,omitempty"` // the command for LongerOutage; the caller of sweep.Run sets it
+	Remedies Remedies       `json:"-"`
+
+	Changes *Changes     `json:"baseline,omitempty"` // since the report of sweep.Options.Earlier
+	Listed  []ListedCell `json:"listed,omitzero"`    // with sweep.Options.List
+
+	Quick            bool    `json:"quick,omitempty"`
+	LeftOutByQuick   int     `json:"left_out_by_quick,omitempty"` // cells
+	EstimatedSeconds float64 `json:"estimated_seconds,omitempty"` // of the whole sweep, with sweep.Options.List
+
+	Undecided   int      `json:"undecided,omitempty"`     // cells
+	CouldNotRun int      `json:"could_not_run,omitempty"` // cells; Broken counts them, too
+	NotRun      []string `json:"not_run,omitempty"`       // the planned cells that have no result
+	Interrupted bool     `json:"interrupted,omitempty"`
+	FailedFast  bool     `json:"failed_fast,omitempty"` // --fail-fast has ended the sweep
+	Error       string   `json:"error,omitempty"`       // why the sweep has no result, such as a failure without faults
+
+	RunName  string `json:"-"` // of the run that Workload is from
+	Attached bool   `json:"-"` // the program is a test, whose package has its own broker outside a sweep
+
+	Verbose  bool `json:"-"` // see sweep.Options
+	secrets  *text.Redactor
+	planned  []cell.Cell // that run if no flag selects cells
+	Replayed bool        `json:"-"` // a run has delivered all input again
+	// Trivia has the sinks and fields that only a verbose report lists as not compared.
+	Trivia map[string]bool `json:"-"`
+
+	Tuned []string `json:"tuned,omitempty"` // what the sweep has set for cheaper starts, each a phrase
+
+	Parallel        int     `json:"parallel"`
+	Seconds         float64 `json:"seconds"`
+	BaselineSeconds float64 `json:"seconds_without_faults"` // of one run
+}
+
+// Describe sets what the runs without faults have shown.
+func (r *Result) Describe(b *baseline.Baseline) {
+	r.Seed, r.Workload, r.Service, r.BaselineSeconds = b.Survey.Seed, b.Profile.Workload, b.Program.KeepsRunning(), b.Length.Seconds()
+	r.RunName, r.Attached, r.AtLeastOnce = b.Run, b.Survey.Attached, b.Survey.Criteria.Expect == verdict.PromiseAtLeastOnce
+	r.Input, r.InputTopics, r.ExpiringKeys, r.OtherKeys = b.Profile.Records, b.Profile.Inputs, b.Survey.ExpiringKeys, b.OtherKeys
+	r.Trivia = b.Trivia
+	if b.Reference != nil {
+		r.Compared, r.NotCompared, r.WithoutFaults, r.InOrder = b.Reference.Sinks(), b.Survey.Skipped, b.Outputs, b.Spec.Input.Lead > 0
+	}
+	if b.Program == spec.Application {
+		r.Requests, r.Compared, r.NotCompared, r.WithoutFaults = len(b.App.Requests), b.App.Comparer.Sinks(), b.Survey.Skipped, b.Outputs
+	}
+	for _, s := range r.Compared {
+		if s.Method != compare.NotAtAll && b.AllowsDuplicates(s.Name) {
+			r.MayRepeat = append(r.MayRepeat, phrase.UserName(s.Name))
+		}
+	}
+}
+
+// List sets the cells of a sweep that runs none.
+func (r *Result) List(b *baseline.Baseline, trials []cell.Trial) {
+	r.Planned, r.Listed = len(trials), []ListedCell{}
+	for _, t := range trials {
+		call := faults.CallOf(&b.Profile, t.Cell)
+		r.Listed = append(r.Listed, ListedCell{t.Cell, call, faults.MomentOf(t.Cell, call)})
+	}
+}
+
+// A Plan has the trials of a sweep. Only a program that keeps running needs All and ByDefault.
+type Plan struct {
+	All       []cell.Trial // that the program has
+	ByDefault []cell.Trial // that run if no flag selects cells
+	Chosen    []cell.Trial // for this sweep
+}
+
+// SetCoverage sets Kinds, Untested and Remedies. It returns the empty topics that only count as not tried.
+func (r *Result) SetCoverage(b *baseline.Baseline, plan Plan, topics *TopicUse) (left []cell.Untried) {
+	if b.Program.KeepsRunning() {
+		r.Remedies = Remedies{}
+		var emptyTopics []string
+		emptyTopics, left = topics.untested(b, r.Remedies)
+		r.Untested = slices.Concat(
+			untestedProcesses(b.Spec, plan.All, r.Remedies),
+			emptyTopics,
+			untestedTables(b, r.Remedies),
+			untestedWrites(b, r.Remedies),
+			r.uncovered(b, slices.Concat(plan.ByDefault, plan.Chosen)),
+		)
+		r.cover(b, plan.Chosen)
+		for _, t := range plan.ByDefault {
+			r.planned = append(r.planned, t.Cell)
+		}
+	}
+	r.Untested = append(r.Untested, untestedOutputs(b)...)
+	return left
+}
+
+// Conclude sets what was tried and what was not, and the notes of all runs. Of those about Teardown or SharedKey, one is enough.
+func (r *Result) Conclude(b *baseline.Baseline, left []cell.Untried, forbidden []string) {
+	left = append(left, r.addTooShort()...)
+	left = slices.Concat(kindsNotTried(b), unseen(b), notReached(r.Cells), left, untriedInCells(r.Cells), longerOutage(r.Cells), longDowntime(b))
+	r.Tried, r.NotTried = tried(r.Cells), MergeReasons(WithoutGivenFlags(b.Spec, left))
+	if r.Replayed {
+		r.Tried = append(r.Tried, faults.Of(cell.Cell{Fault: cell.Replay}).Tried)
+	}
+	var all []note.Note
+	for _, sentence := range b.Spec.Brokers.Notes() {
+		all = append(all, note.Note{Name: note.Bypass, Text: sentence})
+	}
+	all = append(all, b.Notes...)
+	var strict []CellResult
+	var allowed []note.Note // whatever the user forbids, apart from a block
+	for _, c := range r.Cells {
+		if faults.Of(c.Cell).MayGiveUp {
+			allowed = append(allowed, c.notes...)
+		} else {
+			strict, all = append(strict, c), append(all, c.notes...)
+		}
+	}
+	r.Undecided = countUndecided(r.Cells)
+	if n := countUndecided(lists.Filter(strict, hasAvoidableDoubt)); n > 0 && slices.Contains(forbidden, note.Undecided) {
+		all = append(all, note.Note{Name: note.Undecided, Text: text.Plural(n, "cell is undecided", "cells are undecided")})
+	}
+	if slices.Contains(forbidden, note.Moved) {
+		all = append(all, movedNotes(strict)...)
+	}
+	r.addNotes(all, forbidden)
+	for i := range allowed {
+		allowed[i].IsExempt = !allowed[i].IsBlock()
+	}
+	r.addNotes(allowed, forbidden)
+	for i := range r.Cells {
+		r.Cells[i].markForbiddenBlock(forbidden)
+	}
+	r.Notes = append(r.Notes[:0], judge.LimitDiffers(r.Notes)...)
+}
+
+// hasAvoidableDoubt reports whether --forbid undecided applies to a cell.
+func hasAvoidableDoubt(c CellResult) bool {
+	return !slices.ContainsFunc(c.Problems, func(p judge.Problem) bool { return p.IsExempt })
+}
+
+func countUndecided(cells []CellResult) (n int) {
+	for _, c := range cells {
+		if c.Outcome == cell.Undecided {
+			n++
+		}
+	}
+	return n
+}
+
+// addNotes adds the notes that the result does not have yet.
+func (r *Result) addNotes(all []note.Note, forbidden []string) {
+	for _, n := range all {
+		isKnown := func(other note.Note) bool {
+			variesByRun := n.Name == note.Teardown || n.Name == note.SharedKey
+			return other.Name == n.Name && (other.Text == n.Text || variesByRun)
+		}
+		if !slices.ContainsFunc(r.Notes, isKnown) {
+			r.Notes = append(r.Notes, n.Under(forbidden))
+		}
+	}
+}
+
+// Passed reports whether the sweep ran to its end, no cell breaks and no note is forbidden.
+func (r *Result) Passed() bool {
+	return r.Broken == 0 && !r.Interrupted && r.Error == "" && !slices.ContainsFunc(r.Notes, func(n note.Note) bool { return n.Forbidden })
+}
+
+// A ListedCell is a cell that a sweep would run.
+type ListedCell struct {
+	cell.Cell
+	Call   string `json:"call,omitempty"`
+	Moment string `json:"moment"` // what happens, in words
+}
+
+// A SingleResult is the result of a single run.
+type SingleResult struct {
+	ExitCode int             `json:"exit_code"` // of a program that ended by itself
+	Restarts int             `json:"restarts"`
+	Input    int             `json:"input"` // records
+	Problems []judge.Problem `json:"problems,omitempty"`
+	Note     string          `json:"note,omitempty"`
+	Compared bool            `json:"compared"` // with runs without faults
+	Whole    bool            `json:"whole"`    // every input record has had its effect
+}
