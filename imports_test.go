@@ -121,8 +121,8 @@ var allowedImports = map[string][]string{
 	"integration/frameworks/configured": nil,
 
 	"bench":                        {"internal/testkit/fixture", "internal/producer", "internal/recordbatch"},
-	"docs":                         nil,
-	"docs/picture":                 nil,
+	"integration/docs":             nil,
+	"integration/docs/picture":     nil,
 	"integration":                  {"", anyInternal},
 	"integration/api":              nil,
 	"integration/command":          nil,

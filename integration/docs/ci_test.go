@@ -49,7 +49,7 @@ func sweepStep(t *testing.T) string {
 	var workflow struct {
 		Jobs map[string]struct{ Steps []struct{ Name, Run string } }
 	}
-	if err := yaml.Unmarshal([]byte(readPage("ci.md", readText(t, "ci.md")).blocks[0].text()), &workflow); err != nil {
+	if err := yaml.Unmarshal([]byte(readPage("ci.md", readText(t, manualDir+"ci.md")).blocks[0].text()), &workflow); err != nil {
 		t.Fatal(err)
 	}
 	for _, step := range workflow.Jobs["sweep"].Steps {

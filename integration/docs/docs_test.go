@@ -51,14 +51,16 @@ func TestMain(m *testing.M) {
 	os.Exit(code)
 }
 
+const manualDir = "../../docs/"
+
 // pages returns all pages.
 func pages(t *testing.T) (all []page) {
 	t.Helper()
-	files, err := filepath.Glob("*.md")
+	files, err := filepath.Glob(manualDir + "*.md")
 	if err != nil || len(files) == 0 {
 		t.Fatalf("found no pages: %v", err)
 	}
-	for _, file := range append(files, "../README.md") {
+	for _, file := range append(files, "../../README.md") {
 		text, err := os.ReadFile(file)
 		if err != nil {
 			t.Fatal(err)
@@ -101,7 +103,7 @@ func TestCode(t *testing.T) {
 				}
 				continue
 			}
-			source, err := os.ReadFile(filepath.Join("..", file))
+			source, err := os.ReadFile(filepath.Join("../..", file))
 			if err != nil {
 				t.Errorf("%s:%d: %v", p.file, b.line, err)
 				continue
@@ -139,7 +141,7 @@ func checkRules(t *testing.T, b block) {
 
 // TestFaultsComplete checks that faults.md has every action and condition.
 func TestFaultsComplete(t *testing.T) {
-	text, err := os.ReadFile("faults.md")
+	text, err := os.ReadFile(manualDir + "faults.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -156,7 +158,7 @@ func TestFaultsComplete(t *testing.T) {
 
 // TestServed compares the table of docs/apis.md with the versions that are served.
 func TestServed(t *testing.T) {
-	text, err := os.ReadFile("apis.md")
+	text, err := os.ReadFile(manualDir + "apis.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -188,7 +190,7 @@ func TestDemo(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	source, err := os.ReadFile("demo.svg")
+	source, err := os.ReadFile(manualDir + "demo.svg")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -214,14 +216,14 @@ func TestDemo(t *testing.T) {
 		t.Errorf("want a lost response and a retry for each batch:\n%s", got)
 	}
 	if diff := mismatch(want, got); diff != "" || code != 0 {
-		t.Errorf("the demo ended with exit code %d (-want +got); to draw it again: go run ./docs/picture >docs/demo.svg\n%s", code, diff)
+		t.Errorf("the demo ended with exit code %d (-want +got); to draw it again: go run ./integration/docs/picture >docs/demo.svg\n%s", code, diff)
 	}
 }
 
 // TestCodeNames checks that ARCHITECTURE.md and CONTRIBUTING.md name files, functions, types and variables that exist.
 func TestCodeNames(t *testing.T) {
 	exists := codeNames(t)
-	for file, section := range map[string]string{"../ARCHITECTURE.md": "## Where to find what", "../CONTRIBUTING.md": "## Adding things"} {
+	for file, section := range map[string]string{"../../ARCHITECTURE.md": "## Where to find what", "../../CONTRIBUTING.md": "## Adding things"} {
 		text, err := os.ReadFile(file)
 		if err != nil {
 			t.Fatal(err)
@@ -244,7 +246,7 @@ func codeNames(t *testing.T) map[string]bool {
 	t.Helper()
 	names := make(map[string]bool)
 	declaration := regexp.MustCompile(`(?m)^(?:func|type|var) (?:\(\w+ \*?(\w+)\) )?(\w+)`)
-	err := fs.WalkDir(os.DirFS(".."), ".", func(file string, entry fs.DirEntry, err error) error {
+	err := fs.WalkDir(os.DirFS("../.."), ".", func(file string, entry fs.DirEntry, err error) error {
 		if err != nil {
 			return err
 		}
@@ -255,7 +257,7 @@ func codeNames(t *testing.T) map[string]bool {
 		if path.Ext(file) != ".go" {
 			return nil
 		}
-		code, err := os.ReadFile(filepath.Join("..", file))
+		code, err := os.ReadFile(filepath.Join("../..", file))
 		for _, match := range declaration.FindAllStringSubmatch(string(code), -1) {
 			names[match[2]], names[match[1]+"."+match[2]] = true, true
 		}

@@ -1,7 +1,7 @@
 // Command picture runs the demo, and draws the report of its sweep as the picture of README.md. Run it in the root of the
 // repository:
 //
-//	go run ./docs/picture >docs/demo.svg
+//	go run ./integration/docs/picture >docs/demo.svg
 package main
 
 import (

@@ -14,11 +14,11 @@ import (
 
 // TestUnserved compares a table of apis.md with the APIs in Kafka's recorded response to ApiVersions that are not served.
 func TestUnserved(t *testing.T) {
-	page, err := os.ReadFile("apis.md")
+	page, err := os.ReadFile(manualDir + "apis.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	recording, err := os.ReadFile("../integration/kafka/testdata/kafka-4.4.0/raw.txt")
+	recording, err := os.ReadFile("../kafka/testdata/kafka-4.4.0/raw.txt")
 	if err != nil {
 		t.Fatal(err)
 	}

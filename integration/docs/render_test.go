@@ -27,7 +27,7 @@ func TestRender(t *testing.T) {
 	walkRepository(t, func(file string) {
 		if path.Ext(file) == ".md" {
 			found++
-			for _, problem := range renderProblems(os.DirFS(".."), file) {
+			for _, problem := range renderProblems(os.DirFS("../.."), file) {
 				t.Error(problem)
 			}
 		}
@@ -40,7 +40,7 @@ func TestRender(t *testing.T) {
 // walkRepository visits the files of the repository, apart from test data and what tools have installed or built.
 func walkRepository(t *testing.T, visit func(file string)) {
 	t.Helper()
-	err := fs.WalkDir(os.DirFS(".."), ".", func(file string, entry fs.DirEntry, err error) error {
+	err := fs.WalkDir(os.DirFS("../.."), ".", func(file string, entry fs.DirEntry, err error) error {
 		switch {
 		case err != nil:
 			return err

@@ -17,7 +17,7 @@ func TestQuickstart(t *testing.T) {
 	database := servertest.StartPostgres(t).NewDatabase(t, "")
 	var commands, excerpts []string
 	var sample string
-	for _, b := range readPage("quickstart.md", readText(t, "quickstart.md")).blocks {
+	for _, b := range readPage("quickstart.md", readText(t, manualDir+"quickstart.md")).blocks {
 		if name, isFile := b.marker("file"); isFile {
 			s.write(t, name, strings.ReplaceAll(b.text(), shownURL, database))
 		}

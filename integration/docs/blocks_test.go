@@ -19,7 +19,7 @@ var excuses = []string{"needs Docker", "needs a registry", "needs a hosted clust
 func TestCodeIsRun(t *testing.T) {
 	for _, p := range pages(t) {
 		for _, b := range p.blocks {
-			if err := checkRun(os.DirFS(".."), b); err != nil {
+			if err := checkRun(os.DirFS("../.."), b); err != nil {
 				t.Errorf("%s:%d: %v; see CONTRIBUTING.md", p.file, b.line, err)
 			}
 		}
@@ -101,12 +101,12 @@ func TestCodeIsRunProblems(t *testing.T) {
 
 // TestRenderContents checks that the manual's first page links to every other page.
 func TestRenderContents(t *testing.T) {
-	text, err := os.ReadFile("README.md")
+	text, err := os.ReadFile(manualDir + "README.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, p := range pages(t) {
-		if filepath.Base(p.file) != "README.md" && !strings.Contains(string(text), "("+p.file+")") {
+		if filepath.Base(p.file) != "README.md" && !strings.Contains(string(text), "("+filepath.Base(p.file)+")") {
 			t.Errorf("docs/README.md has no link to %s", p.file)
 		}
 	}
@@ -115,7 +115,7 @@ func TestRenderContents(t *testing.T) {
 // TestRenderReferences checks the pages and headings that messages and comments name.
 // Only a comment may name a file of docs, because a user who reads a message may have only the binary.
 func TestRenderReferences(t *testing.T) {
-	repository := os.DirFS("..")
+	repository := os.DirFS("../..")
 	anchors := 0
 	walkRepository(t, func(file string) {
 		if !slices.Contains([]string{".go", ".py", ".js", ".ts", ".java", ".yaml", ".json", ".html"}, filepath.Ext(file)) || isAboutManual(file) {
@@ -156,5 +156,5 @@ var (
 
 // isAboutManual reports whether a file tests or prints pages. Such a file names pages that do not exist.
 func isAboutManual(file string) bool {
-	return strings.HasPrefix(file, "docs/") || strings.HasPrefix(file, "internal/manual/")
+	return strings.HasPrefix(file, "docs/") || strings.HasPrefix(file, "integration/docs/") || strings.HasPrefix(file, "internal/manual/")
 }

@@ -21,11 +21,11 @@ import (
 const maxAgentsPage = 8000
 
 func TestAgentsPageSize(t *testing.T) {
-	printed, err := manual.Manual{Files: os.DirFS("..")}.Read("agents")
+	printed, err := manual.Manual{Files: os.DirFS("../..")}.Read("agents")
 	if err != nil {
 		t.Fatal(err)
 	}
-	for name, text := range map[string]string{"agents.md": readText(t, "agents.md"), "fencepost docs agents": printed} {
+	for name, text := range map[string]string{"agents.md": readText(t, manualDir+"agents.md"), "fencepost docs agents": printed} {
 		if len(text) > maxAgentsPage {
 			t.Errorf("%s has %d bytes, want at most %d", name, len(text), maxAgentsPage)
 		}
@@ -46,7 +46,7 @@ exit 2
 // TestAgentsPage runs the commands of agents.md with its scenario and its requests, and looks for its fields in the reports.
 func TestAgentsPage(t *testing.T) {
 	t.Parallel()
-	text := readText(t, "agents.md")
+	text := readText(t, manualDir+"agents.md")
 	s, commands := setUpAgentsPage(t, readPage("agents.md", text))
 	if len(commands) != 2 {
 		t.Fatalf("got the commands %q, want one that lists and one that sweeps", commands)
@@ -89,7 +89,7 @@ func TestAgentsPage(t *testing.T) {
 func setUpAgentsPage(t *testing.T, p page) (s *transcript, commands []string) {
 	t.Helper()
 	s = newTranscript(t)
-	database, err := url.Parse(servertest.StartPostgres(t).NewDatabase(t, readText(t, "../integration/service/api.sql")))
+	database, err := url.Parse(servertest.StartPostgres(t).NewDatabase(t, readText(t, "../service/api.sql")))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -107,10 +107,10 @@ func setUpAgentsPage(t *testing.T, p page) (s *transcript, commands []string) {
 	if !strings.Contains(s.files["fencepost.yaml"], address) {
 		t.Fatal("the scenario has another database than the test replaces")
 	}
-	if err := fixture.DependOn("../integration/service"); err != nil {
+	if err := fixture.DependOn("../service"); err != nil {
 		t.Fatal(err)
 	}
-	output, err := exec.Command("go", "build", "-o", filepath.Join(s.dir, "service"), "../integration/service").CombinedOutput()
+	output, err := exec.Command("go", "build", "-o", filepath.Join(s.dir, "service"), "../service").CombinedOutput()
 	if err != nil {
 		t.Fatalf("%v: %s", err, output)
 	}

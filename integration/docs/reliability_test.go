@@ -15,7 +15,7 @@ var (
 	writtenTest = regexp.MustCompile(`(?m)^func ((?:Test|Fuzz)\w+)\(\w+ \*testing\.[TF]\)`)
 )
 
-const guaranteesPage = "../internal/testkit/README.md"
+const guaranteesPage = "../../internal/testkit/README.md"
 
 // TestReliability checks that each guarantee names a test, and that these tests exist.
 func TestReliability(t *testing.T) {
@@ -48,14 +48,14 @@ func TestReliability(t *testing.T) {
 // TestMethodPages checks the commands behind the manual's guarantees and figures, as TestCodeIsRun and TestCommands do for its own pages.
 func TestMethodPages(t *testing.T) {
 	t.Parallel()
-	for _, file := range []string{guaranteesPage, "../bench/README.md"} {
+	for _, file := range []string{guaranteesPage, "../../bench/README.md"} {
 		text, err := os.ReadFile(file)
 		if err != nil {
 			t.Fatal(err)
 		}
 		for _, b := range readPage(file, string(text)).blocks {
 			t.Run(fmt.Sprintf("%s line %d", filepath.Base(filepath.Dir(file)), b.line), func(t *testing.T) {
-				if err := checkRun(os.DirFS(".."), b); err != nil {
+				if err := checkRun(os.DirFS("../.."), b); err != nil {
 					t.Error(err)
 				}
 				if b.kind == "console" {
@@ -70,7 +70,7 @@ func TestMethodPages(t *testing.T) {
 func writtenTests(t *testing.T) map[string]bool {
 	t.Helper()
 	names := map[string]bool{}
-	err := filepath.WalkDir("..", func(path string, d fs.DirEntry, err error) error {
+	err := filepath.WalkDir("../..", func(path string, d fs.DirEntry, err error) error {
 		if err != nil {
 			return err
 		}

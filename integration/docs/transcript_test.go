@@ -39,14 +39,14 @@ var workDir string
 
 // build builds fencepost once.
 var build = sync.OnceValues(func() (bin string, err error) {
-	if err := fixture.DependOn("../examples", "../packages"); err != nil {
+	if err := fixture.DependOn("../../examples", "../../packages"); err != nil {
 		return "", err
 	}
 	if workDir, err = os.MkdirTemp("", "fencepost-docs-"); err != nil {
 		return "", err
 	}
 	bin = filepath.Join(workDir, "bin")
-	_, err = fixture.BuildCommand("..", bin)
+	_, err = fixture.BuildCommand("../..", bin)
 	return bin, err
 })
 
@@ -71,7 +71,7 @@ var clients = []client{
 // stamped reports whether examples/install has installed a directory.
 func stamped(folder string) func() bool {
 	return func() bool {
-		_, err := os.Stat(filepath.Join("../.cache/examples", folder, "stamp"))
+		_, err := os.Stat(filepath.Join("../../.cache/examples", folder, "stamp"))
 		return err == nil
 	}
 }
@@ -130,7 +130,7 @@ func newTranscript(t *testing.T) *transcript {
 	if err != nil {
 		t.Fatal(err)
 	}
-	root, err := filepath.Abs("..")
+	root, err := filepath.Abs("../..")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -249,7 +249,7 @@ func (s *transcript) command(ctx context.Context, text string) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, "bash", "-c", text)
 	cmd.Dir, cmd.Env = s.dir, append(s.env, s.server.env()...)
 	if goCommand.MatchString(text) {
-		cmd.Dir = ".."
+		cmd.Dir = "../.."
 	}
 	fixture.KillWithChildren(cmd)
 	cmd.WaitDelay = outputTimeout
