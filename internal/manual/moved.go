@@ -113,6 +113,10 @@ var moved = map[string]string{
 	"database-copies#how-the-sweep-notices":                 "real-data#how-the-sweep-notices",
 	"database-copies#a-role-that-cannot-reach-the-original": "real-data#a-role-that-cannot-reach-the-original",
 
+	"cells#several-records-at-once":        "cells#several-records-or-items",
+	"cells#the-last-write-of-a-record":     "cells#several-records-or-items",
+	"reports#runs-that-look-for-the-cause": "reports#findings",
+
 	"tools":                       "apis#admin-tools",
 	"embedding":                   "http#tests-in-any-language",
 	"embedding#start":             "http#start-the-broker",
