@@ -117,6 +117,16 @@ var moved = map[string]string{
 	"cells#the-last-write-of-a-record":     "cells#several-records-or-items",
 	"reports#runs-that-look-for-the-cause": "reports#findings",
 
+	"upgrading#from-25afa72b": "upgrading",
+	"upgrading#from-a55a8d77": "upgrading",
+	"upgrading#from-ff3e6cdc": "upgrading",
+	"upgrading#from-683f3c3e": "upgrading",
+	"upgrading#from-8a709509": "upgrading",
+	"upgrading#from-d1eadb1f": "upgrading",
+	"upgrading#from-3e799446": "upgrading",
+	"upgrading#from-d36e6622": "upgrading",
+	"upgrading#from-1353ab7":  "upgrading",
+
 	"tools":                       "apis#admin-tools",
 	"embedding":                   "http#tests-in-any-language",
 	"embedding#start":             "http#start-the-broker",
