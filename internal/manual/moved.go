@@ -84,6 +84,7 @@ var moved = map[string]string{
 	"performance#in-front-of-a-real-cluster":       "speed#the-broker",
 	"performance#the-start-of-a-broker":            "speed#the-broker",
 	"readme#recipes":                               "recipes",
+	"readme#start":                                 "README#first-steps",
 	"handlers#what-sets-a-kind-apart":              "handlers#check-the-kinds",
 	"handlers#the-cells-of-a-kind":                 "handlers#check-the-kinds",
 	"how-a-sweep-works#a-green-report":             "reports",
