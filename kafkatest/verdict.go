@@ -20,6 +20,7 @@ import (
 //	        Records int
 //	        First, Last string       // such as: key "o-41"
 //	        Text, Advice string
+//	        AdviceInGo string        // if a Go test prints other advice
 //	        Rule string              // the fault rule that caused it
 //	        Guess bool               // it rests on an assumption
 //	        Copies []struct          // the deliveries of the first record

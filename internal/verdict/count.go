@@ -10,8 +10,9 @@ import (
 
 // The advice for a WrongCount is a guess at its cause. So there is none if the cause is known.
 const (
-	callFlush        = "call flush()"
-	adviceOnShortage = "look for a send that was not awaited: " + callFlush + " or close the producer before the program ends; or for records that the program gave up after an error"
+	adviceOnShortage = notAwaited + "call flush()" + orClose
+	notAwaited       = "look for a send that was not awaited: "
+	orClose          = " or close the producer before the program ends; or for records that the program gave up after an error"
 	adviceOnSurplus  = "look for records that the application writes twice, or for another program that writes to the topic; with --identity, the verdict names the duplicates"
 )
 
@@ -26,7 +27,7 @@ func (t *Topic) countFinding(c *check.Count) Finding {
 	case c.Have > c.Want:
 		f.Advice = adviceOnSurplus
 	default:
-		f.Advice = adviceOnShortage
+		f.Advice, f.AdviceInGo = adviceOnShortage, notAwaited+"flush"+orClose
 	}
 	if c.Extra > 0 {
 		f.Text += ", of which " + text.Plural(c.Extra, "is a copy", "are copies")
@@ -68,7 +69,7 @@ func AfterFailure(r Report) Report {
 		findings := slices.Clone(r.Topics[i].Findings)
 		for n, f := range findings {
 			if f.Kind == WrongCount && !r.Topics[i].hasOnlySurplus() {
-				findings[n].Advice = ""
+				findings[n].Advice, findings[n].AdviceInGo = "", ""
 			}
 		}
 		r.Topics[i].Findings = findings

@@ -41,7 +41,10 @@ func (p *problem) finding(severalPartitions bool) Finding {
 	were := what + choose(p.records, " was", " were")
 	switch p.kind {
 	case Duplicated, CommittedTwice, ProbablyDuplicated:
-		f.Text, f.Advice = p.duplicated()
+		f.Text, f.Advice = p.duplicated(IdempotenceAdvice)
+		if _, inGo := p.duplicated(idempotenceAdviceInGo); inGo != f.Advice {
+			f.AdviceInGo = inGo
+		}
 		f.Text = fmt.Sprintf("%s %s: %s", p.whereStored(severalPartitions), what, f.Text)
 	case Missing:
 		f.Text, f.Advice = last.missing()
@@ -72,9 +75,9 @@ func (p *problem) finding(severalPartitions bool) Finding {
 	return f
 }
 
-func (p *problem) duplicated() (text, advice string) {
+func (p *problem) duplicated(onIdempotence adviser) (text, advice string) {
 	first, last := &p.copies[p.repeated()], &p.copies[len(p.copies)-1]
-	how, advice := last.again(first)
+	how, advice := last.again(first, onIdempotence)
 	text = fmt.Sprintf("sent again %s after %s", how, first.outcome())
 	switch {
 	case first.send.Reason == check.ReasonReplay:
@@ -178,7 +181,7 @@ func (p *problem) whereStored(severalPartitions bool) string {
 }
 
 // again says how the client sent a, a copy of first, and how to avoid a duplicate.
-func (a *attempt) again(first *attempt) (how, advice string) {
+func (a *attempt) again(first *attempt, onIdempotence adviser) (how, advice string) {
 	switch {
 	case first.committedByMistake():
 		return "in a new transaction", adviceOnDelay
@@ -187,7 +190,7 @@ func (a *attempt) again(first *attempt) (how, advice string) {
 	case a.ID >= 0 && a.Producer == first.Producer && a.Number == first.Number && a.Sequence() == first.Sequence():
 		return "after the broker had forgotten the producer", "keep producer.id.expiration.ms of the brokers longer than the time in which the producer retries"
 	case a.ID < 0:
-		how, advice = "without idempotence", IdempotenceAdvice(a.Software, a.Client, a.WeakAcks)
+		how, advice = "without idempotence", onIdempotence(a.Software, a.Client, a.WeakAcks)
 		if a.send.Time != first.send.Time {
 			advice += ", and leave retries to the producer"
 		}

@@ -1,6 +1,7 @@
 package verdict
 
 import (
+	"cmp"
 	"regexp"
 	"slices"
 	"strings"
@@ -39,20 +40,6 @@ func SentenceInGo(sentence, api string) string {
 	return sentence
 }
 
-// adviceInGo leaves out the settings of clients for other languages.
-func adviceInGo(advice, api string) string {
-	// For example, kafka-go's Transport sends neither its name nor a client id.
-	const ofUnknown = "let consumers drop duplicates and use --expect at-least-once; or, if your client has idempotence " +
-		"(see fencepost docs clients#defaults), turn that on"
-	ofKafkaGo := IdempotenceAdvice(kafkaGo, "", false)
-	return SentenceInGo(strings.NewReplacer(
-		IdempotenceAdvice("", "", false), ofUnknown,
-		IdempotenceAdvice("", "", true), "use acks=all. Then "+ofUnknown,
-		ofKafkaGo, ofKafkaGo+", and use --expect at-least-once",
-		callFlush, "flush",
-	).Replace(advice), api)
-}
-
 // InGo returns a copy of a report for a Go test to print. The texts that quote records stay as they are.
 func InGo(r Report, api string) Report {
 	all := func(sentences []string) (inGo []string) {
@@ -66,7 +53,7 @@ func InGo(r Report, api string) Report {
 		t := &r.Topics[i]
 		t.Findings, t.Doubts, t.Notes, t.Limits = slices.Clone(t.Findings), slices.Clone(t.Doubts), all(t.Notes), all(t.Limits)
 		for n, f := range t.Findings {
-			t.Findings[n].Advice = adviceInGo(f.Advice, api)
+			t.Findings[n].Advice = SentenceInGo(cmp.Or(f.AdviceInGo, f.Advice), api)
 		}
 		for n, d := range t.Doubts {
 			t.Doubts[n].DecidedBy = SentenceInGo(d.DecidedBy, api)

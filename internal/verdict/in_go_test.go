@@ -36,7 +36,7 @@ func TestEachFlagHasAnOption(t *testing.T) {
 func TestInGo(t *testing.T) {
 	report := Report{Notes: []string{MissingTopicNote("old--records")}, Topics: []Topic{{
 		Name: "orders", State: AtLeastOnce, Counts: Counts{Records: 2, Batches: 2},
-		Findings: []Finding{{Kind: Duplicated, Text: `value "ls --ordered"`, Advice: IdempotenceAdvice("", "shop", true)}},
+		Findings: []Finding{{Kind: Duplicated, Text: `value "ls --ordered"`, Advice: IdempotenceAdvice("", "shop", true), AdviceInGo: idempotenceAdviceInGo("", "shop", true)}},
 		Doubts:   []Doubt{{Kind: DoubtAborted, DecidedBy: "--records"}},
 	}}}
 	before, got := report.String(), InGo(report, "kafkatest").String()

@@ -77,3 +77,22 @@ func IdempotenceAdvice(software, clientID string, weakAcks bool) string {
 		return "turn on idempotence (" + settings(l.idempotence, l.acks) + ")"
 	}
 }
+
+// An adviser is IdempotenceAdvice or idempotenceAdviceInGo.
+type adviser func(software, clientID string, weakAcks bool) string
+
+// idempotenceAdviceInGo leaves out the settings of clients for other languages.
+func idempotenceAdviceInGo(software, clientID string, weakAcks bool) string {
+	// For example, kafka-go's Transport sends neither its name nor a client id.
+	const ofUnknown = "let consumers drop duplicates and use --expect at-least-once; or, if your client has idempotence " +
+		"(see fencepost docs clients#defaults), turn that on"
+	switch name := LibraryOf(software, clientID).name; {
+	case name == "" && weakAcks:
+		return "use acks=all. Then " + ofUnknown
+	case name == "":
+		return ofUnknown
+	case name == kafkaGo:
+		return IdempotenceAdvice(software, clientID, weakAcks) + ", and use --expect at-least-once"
+	}
+	return IdempotenceAdvice(software, clientID, weakAcks)
+}

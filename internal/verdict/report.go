@@ -194,6 +194,8 @@ type Finding struct {
 	Text   string `json:"text"`           // one sentence
 	Rule   string `json:"rule,omitempty"` // the fault rule that caused it
 	Advice string `json:"advice"`         // one sentence on what to do; empty for a WrongCount whose cause is known
+	// AdviceInGo is what a Go test prints in place of Advice, which may name clients in other languages. It is empty if they are the same.
+	AdviceInGo string `json:"-"`
 	// Guess means that the run may be right, because the finding rests on an assumption. Text then says "probably".
 	Guess bool `json:"guess,omitempty"`
 }
