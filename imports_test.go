@@ -80,38 +80,41 @@ var allowedImports = map[string][]string{
 	"internal/web":      {"internal/schema", "internal/admin", "internal/cluster", "internal/fault", "internal/verdict/journal", "internal/producer", "internal/readback", "internal/recordfile", "internal/verdict"},
 
 	// The folders of the sweep, with what they may import from outside it. See sweepOrder. Its proxies know nothing of Kafka.
-	"internal/sweep":            {"internal/ended"},
+	"internal/sweep":            {"internal/cell", "internal/ended"},
 	"internal/sweep/flagtable":  {"internal/recordfile"},
-	"internal/sweep/report":     {"internal/ended", "internal/verdict"},
-	"internal/sweep/faults":     {"internal/ended", "internal/readback"},
-	"internal/sweep/judge":      {"internal/ended", "internal/verdict"},
-	"internal/sweep/play":       {"kafkatest", "internal/ended", "internal/server", "internal/server/client", "internal/fault", "internal/ports", "internal/readback", "internal/recordbatch", "internal/recordfile", "internal/schema", "internal/verdict", "internal/wire"},
-	"internal/sweep/baseline":   {"internal/verdict"},
-	"internal/sweep/model":      {"internal/broker/share", "internal/dotenv", "internal/ended", "internal/fault", "internal/recordfile", "internal/schema", "internal/verdict", "internal/verdict/identity", "internal/wire"},
+	"internal/sweep/report":     {"internal/cell", "internal/ended", "internal/verdict"},
+	"internal/sweep/faults":     {"internal/cell", "internal/ended", "internal/readback"},
+	"internal/sweep/judge":      {"internal/cell", "internal/ended", "internal/verdict"},
+	"internal/sweep/play":       {"kafkatest", "internal/cell", "internal/cell/launch", "internal/ended", "internal/server/count", "internal/server", "internal/server/client", "internal/fault", "internal/ports", "internal/readback", "internal/recordbatch", "internal/recordfile", "internal/schema", "internal/verdict", "internal/wire"},
+	"internal/sweep/baseline":   {"internal/cell", "internal/ended", "internal/verdict"},
+	"internal/sweep/model":      {"internal/broker/share", "internal/dotenv", "internal/cell", "internal/ended", "internal/server/count", "internal/fault", "internal/recordfile", "internal/schema", "internal/verdict", "internal/verdict/identity", "internal/wire"},
 	"internal/sweep/guard":      {"internal/dotenv"},
 	"internal/sweep/dependency": {"internal/ports", "internal/server/listener/certificate"},
 	"internal/sweep/program":    nil,
 	"internal/sweep/compare":    {"internal/readback"},
 
-	"internal/testkit/causecheck":   inSweep("model/cell compare faults judge program/lifecycle compare/naming compare/phrase model/recording report/result model/spec model/trace", "internal/ended", "internal/verdict"),
+	"internal/testkit/causecheck":   inSweep("model/trial compare faults judge program/lifecycle compare/naming compare/phrase model/recording report/result model/spec model/trace", "internal/cell", "internal/verdict"),
 	"internal/testkit/databasetest": inSweep("dependency/database"),
 	"internal/testkit/servertest":   {"internal/ports", "internal/testkit/tier"},
 
 	"internal/project/compose": nil,
 
 	// The cells and the judge of a program that ends are below both sweeps.
-	"internal/ended": {"internal/fault", "internal/verdict", "internal/wire"},
+	"internal/ended":       {"internal/cell", "internal/fault", "internal/verdict"},
+	"internal/cell":        {"internal/verdict"},
+	"internal/cell/launch": {"internal/cell", "kafkatest"},
 
 	// A running broker.
 	"internal/server":             {anyInternal}, // see checkLight
 	"internal/server/realcluster": {"internal/broker", "internal/fault", "internal/gateway", "internal/gateway/upstream", "internal/server", "internal/server/backend", "internal/server/listener", "internal/verdict/journal", "internal/wire"},
 	"internal/server/backend":     {"internal/broker", "internal/cluster", "internal/fault", "internal/verdict/journal", "internal/producer", "internal/wire"},
 	"internal/server/listener":    {"internal/server/backend", "internal/server/listener/certificate", "internal/cluster", "internal/fault", "internal/verdict/journal", "internal/wire/sasl", "internal/wire"},
+	"internal/server/count":       {"internal/wire"},
 	"internal/server/client":      {"internal/admin", "internal/server/backend", "internal/broker/config", "internal/readback", "internal/recordbatch"},
 
 	"":              {"kafkatest", anyInternal},
 	"cmd/fencepost": {"", anyInternal},
-	"virtual":       {"kafkatest", "internal/ended", "internal/fault", "internal/server", "internal/verdict", "internal/wire"},
+	"virtual":       {"kafkatest", "internal/cell", "internal/cell/launch", "internal/ended", "internal/server/count", "internal/fault", "internal/server", "internal/verdict", "internal/wire"},
 	"kafkatest":     {anyInternal}, // see checkLight
 
 	// Examples use only what users can import.
@@ -175,6 +178,9 @@ func TestImports(t *testing.T) {
 		}
 		if name == "kafkatest" || name == "virtual" {
 			checkLight(t, p)
+		}
+		if name == "internal/server" && slices.Contains(p.Deps, module+"/internal/cell") {
+			t.Errorf("%s depends on the cells of a sweep", name)
 		}
 		for _, path := range p.Imports {
 			if other, otherLevel := folderOf(packageName(path)); level >= 0 && otherLevel >= 0 {
@@ -285,7 +291,7 @@ func listPackages(t *testing.T) (all []goPackage) {
 
 // TestPurePackages checks the packages that have no clock and no I/O. They do not depend on stage, not even through another package.
 func TestPurePackages(t *testing.T) {
-	pure := inSweep("program/logs compare/naming compare/phrase program/lifecycle program/pace compare compare/state model/story baseline/kinds model/cell model/recording model/note baseline baseline/shortfall baseline/lease baseline/plan judge/cause judge faults/unstorable", "internal/lists")
+	pure := inSweep("program/logs compare/naming compare/phrase program/lifecycle program/pace compare compare/state model/story baseline/kinds model/trial model/recording model/note baseline baseline/shortfall baseline/lease baseline/plan judge/cause judge faults/unstorable", "internal/lists")
 	for _, p := range listPackages(t) {
 		if name := packageName(p.ImportPath); slices.Contains(pure, name) && slices.Contains(p.Deps, module+"/internal/sweep/play/stage") {
 			t.Errorf("%s depends on stage, directly or through one of its imports", name)

@@ -4,6 +4,8 @@ import (
 	"context"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/cell"
+	"github.com/fencepostmq/fencepost/internal/cell/launch"
 	"github.com/fencepostmq/fencepost/internal/ended"
 	"github.com/fencepostmq/fencepost/internal/server"
 )
@@ -11,7 +13,7 @@ import (
 // A Cell is one case of a sweep: one fault on one of the program's requests. Its fields API, Phase, Fault and Position
 // are the parts of its Name, such as produce/after/disconnect/each, and Rule is its fault rule. Matches reports whether
 // a pattern of path.Match matches the name or one part of it.
-type Cell = ended.Cell
+type Cell = cell.Cell
 
 // SweepCells returns the cells for a workload. Each fault fires before or after the broker handles the first, the
 // middle or the last Produce or InitProducerId request, or the first attempt of every batch. With several brokers, the
@@ -39,12 +41,13 @@ func newSweepConfig(options []SweepOption) (c sweepConfig) {
 // DefaultSweepDelay is the default of SweepDelay.
 const DefaultSweepDelay = ended.DefaultDelay
 
-// Sweep runs a test with every kind of fault. It first runs the test without faults and counts
+// Sweep runs a test once for each of some faults. For a new test, use [github.com/fencepostmq/fencepost/virtual.Sweep],
+// which is faster and has more cells, also in real time.
+//
+// Sweep first runs the test without faults and counts
 // the requests. Then it runs the test once for each cell of SweepCells, one at a time, as a subtest with its own
 // broker. A subtest fails if a record was not written exactly once, or if a topic has a different
 // number of records than without faults. The test fails if SweepOnly or SweepSkip leave no cell.
-//
-// [github.com/fencepostmq/fencepost/virtual.Sweep] is faster and has more cells, also in real time.
 func Sweep[T SweepT[T]](t T, test func(t T, b *Broker), options ...SweepOption) {
 	t.Helper()
 	c := newSweepConfig(options)
@@ -123,11 +126,7 @@ func runWithoutFaults[T SweepT[T]](t T, c *sweepConfig, test func(t T, b *Broker
 }
 
 func runCell[T SweepT[T]](t T, c *sweepConfig, w Workload, at Cell, test func(t T, b *Broker)) {
-	options := []Option{Fault(at.Rule)} // first, so that no other rule hides a request
-	if ended.AcceptsUnknown(at) {
-		options = append(options, UnknownProducer("accept"))
-	}
-	b := RunT(t, append(options, c.Broker...)...)
+	b := RunT(t, append(launch.Options(at), c.Broker...)...)
 	t.Cleanup(func() {
 		if fired, err := b.Fired(at.Rule); err == nil && fired == 0 {
 			t.Logf("not reached: the test sent fewer requests than without faults")

@@ -45,8 +45,9 @@ func SweepBroker(options ...Option) SweepOption {
 	return func(c *sweepConfig) { c.Broker = append(c.Broker, options...) }
 }
 
-// SweepAll gives fencepost.Sweep the cells that the other sweeps always have: an outage of three seconds, a batch that is lost with
+// SweepAll gives fencepost.Sweep some more cells: an outage of three seconds, a batch that is lost with
 // its leader, and faults on OffsetCommit and EndTxn with one broker. They are not the default, because a test that gives up in them fails its t.
+// It still lacks long-outage, the faults in one partition, and end_txn/after/delay. virtual.Sweep always has them all.
 func SweepAll() SweepOption {
 	return func(c *sweepConfig) { c.All = true }
 }

@@ -6,6 +6,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/ended"
 	"github.com/fencepostmq/fencepost/internal/server"
 	"github.com/fencepostmq/fencepost/internal/verdict"
+	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // A Workload counts what a program sends without faults.
@@ -27,7 +28,12 @@ func CountWorkload() Option {
 
 // Workload returns what the program has sent so far. It needs the option CountWorkload.
 func (b *Broker) Workload() Workload {
-	w := b.server.Counter.Requests()
+	n, _ := b.server.Counter.Counts()
+	w := Workload{
+		Produces: n[kmsg.Produce].Arrived, HandledProduces: n[kmsg.Produce].Handled,
+		Inits: n[kmsg.InitProducerID].Arrived, HandledInits: n[kmsg.InitProducerID].Handled,
+		Commits: n[kmsg.OffsetCommit].Arrived, TxnEnds: n[kmsg.EndTxn].Arrived,
+	}
 	if n := len(b.server.Backend.Nodes()); n > 1 {
 		w.Brokers = n
 	}

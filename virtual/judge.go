@@ -4,13 +4,14 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/ended"
 	"github.com/fencepostmq/fencepost/internal/text"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 )
 
 // judge describes the outcome of a cell, and reports whether it breaks the cell.
-func (r *result) judge(c ended.Cell, s *settings) (report string, breaks bool) {
+func (r *result) judge(c cell.Cell, s *settings) (report string, breaks bool) {
 	end := ended.End{
 		Hung: r.hung, Reached: !r.reaction.FiredAt.IsZero(),
 		BeforeProduce: r.reaction.BeforeProduce, SentAgain: r.reaction.SentAgain, Waited: r.returnedAt.Sub(r.reaction.FiredAt),
@@ -43,11 +44,11 @@ func (r *result) client() verdict.Library {
 	return verdict.LibraryOf(r.reaction.Software, r.reaction.Client)
 }
 
-func (r *result) explain(c ended.Cell, d ended.Decision, v *verdict.Report) []string {
+func (r *result) explain(c cell.Cell, d ended.Decision, v *verdict.Report) []string {
 	switch d.Outcome {
-	case ended.Hung: // the verdict would call the records in flight missing
+	case cell.Hung: // the verdict would call the records in flight missing
 		return []string{"to do: " + adviceOnHang}
-	case ended.ProgramFailed:
+	case cell.ProgramFailed:
 		return r.explainError(c, d)
 	}
 	lines := []string{strings.TrimSpace(verdict.InGo(*v, r.api).String())}
@@ -57,7 +58,7 @@ func (r *result) explain(c ended.Cell, d ended.Decision, v *verdict.Report) []st
 	return lines
 }
 
-func (r *result) explainError(c ended.Cell, d ended.Decision) []string {
+func (r *result) explainError(c cell.Cell, d ended.Decision) []string {
 	advice := "to do: " + ended.AdviceAfterFailure(c, r.client())
 	switch {
 	case d.Breaks && d.Excuse != "":

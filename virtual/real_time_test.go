@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/ended"
 	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -45,7 +46,7 @@ func TestRealTimeRunsCellsAtOnce(t *testing.T) {
 func TestRealLimitGrowsWithRequests(t *testing.T) {
 	config, _ := configure([]kafkatest.SweepOption{RealTime(0)})
 	base := &result{workload: ended.Workload{Produces: 10}}
-	one, each := limitOf(ended.Cell{Position: ended.First}, config, base), limitOf(ended.Cell{Position: ended.Each}, config, base)
+	one, each := limitOf(cell.Cell{Position: cell.First}, config, base), limitOf(cell.Cell{Position: cell.Each}, config, base)
 	if one < time.Minute+ended.RealOutage || one > 3*time.Minute || each <= 10*time.Minute {
 		t.Errorf("got %s for one request, and %s for ten", one, each)
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/ended"
 	"github.com/fencepostmq/fencepost/internal/fault"
+	"github.com/fencepostmq/fencepost/internal/server/count"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 )
 
@@ -39,8 +40,7 @@ type result struct {
 
 	// These are set only without faults.
 	workload ended.Workload
-	shared   ended.SharedPartition
-	weakAcks bool
+	writes   map[string]count.Writes
 }
 
 // checkWithoutFaults returns an error unless the run has done everything right.
@@ -106,4 +106,18 @@ func (r *result) topics() (all []ended.Topic) {
 		}
 	}
 	return all
+}
+
+// sharedPartition takes the first topic by name that has one.
+func (r *result) sharedPartition() ended.SharedPartition {
+	for _, topic := range slices.Sorted(maps.Keys(r.writes)) {
+		if number, exists := r.writes[topic].SharedPartition(); exists {
+			return ended.SharedPartition{Topic: topic, Number: number}
+		}
+	}
+	return ended.SharedPartition{}
+}
+
+func (r *result) hasWeakAcks() bool {
+	return slices.ContainsFunc(slices.Collect(maps.Values(r.writes)), func(w count.Writes) bool { return w.WeakAcks })
 }

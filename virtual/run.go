@@ -6,6 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/cell"
+	"github.com/fencepostmq/fencepost/internal/cell/launch"
 	"github.com/fencepostmq/fencepost/internal/ended"
 	"github.com/fencepostmq/fencepost/internal/server"
 	"github.com/fencepostmq/fencepost/internal/wire"
@@ -20,7 +22,7 @@ const nowhere = "127.0.0.1:0"
 type run struct {
 	produce   func(context.Context, *kafkatest.Broker) error
 	options   []kafkatest.Option
-	cell      *ended.Cell // nil without faults
+	cell      *cell.Cell // nil without faults
 	expected  kafkatest.Workload
 	settings  *settings
 	limit     time.Duration
@@ -71,8 +73,8 @@ func (r run) record() (*result, error) {
 	_, played.connections = b.Connections() // before Finish, which connects to each port
 	b.Finish(context.Background())
 	if r.cell == nil {
-		played.workload, played.shared = b.Workload(), s.Counter.Shared()
-		played.weakAcks = s.Counter.HasWeakAcks()
+		played.workload = b.Workload()
+		_, played.writes = s.Counter.Counts()
 	} else {
 		b.ExpectWorkload(r.expected)
 		if played.reaction, err = s.Faults.Reaction(r.cell.Rule); err != nil {
@@ -90,10 +92,7 @@ func (r run) brokerOptions() []kafkatest.Option {
 		options = append(options, kafkatest.InMemory())
 	}
 	if r.cell != nil {
-		options = append(options, kafkatest.Fault(r.cell.Rule)) // first, so that no other rule hides a request
-		if ended.AcceptsUnknown(*r.cell) {
-			options = append(options, kafkatest.UnknownProducer("accept"))
-		}
+		options = append(options, launch.Options(*r.cell)...)
 	}
 	return append(options, r.options...)
 }

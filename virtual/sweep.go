@@ -52,8 +52,8 @@ func Sweep(t *testing.T, produce func(ctx context.Context, b *kafkatest.Broker) 
 		t.Fatalf("fencepost: even without faults, %v", err)
 	}
 
-	cells, notes := config.Select(ended.AllCells(base.workload, base.shared, base.topics(), config.Lengths))
-	if base.weakAcks && !ended.CanLose(base.workload) {
+	cells, notes := config.Select(ended.AllCells(base.workload, base.sharedPartition(), base.topics(), config.Lengths))
+	if base.hasWeakAcks() && !ended.CanLose(base.workload) {
 		notes = append(notes, fmt.Sprintf("not tried: a crash of the leader, which loses records because the client lacks acks=all; add %s.Brokers(3)", base.api))
 	}
 	for _, note := range notes {

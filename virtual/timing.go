@@ -3,6 +3,7 @@ package virtual
 import (
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/ended"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 )
@@ -22,12 +23,12 @@ var (
 )
 
 // limitOf returns the time after which the context of a cell ends.
-func limitOf(c ended.Cell, s *settings, base *result) time.Duration {
+func limitOf(c cell.Cell, s *settings, base *result) time.Duration {
 	if !s.RealTime { // a generous limit costs nothing
 		return virtualTiming.slack + virtualTiming.outage + s.OutageIn(c) + time.Duration(base.workload.Produces)*2*max(s.Delay, virtualTiming.delay)
 	}
 	hits := 1
-	if c.Position == ended.Each {
+	if c.Position == cell.Each {
 		hits = base.workload.Produces
 	}
 	// Each hit may cost a request timeout and a backoff. By default, a long outage is shorter than that.

@@ -10,7 +10,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
+	"github.com/fencepostmq/fencepost/internal/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
 
@@ -41,7 +42,7 @@ func testApplicationWithKeyInBody(t *testing.T, server sqlServer) {
 		tier.Need(t, tier.Full)
 		t.Parallel()
 		r := sweepCommand(t, nil, afterCommit, withKeyInBody.args(t, server, "key-in-memory"))
-		suggests := func(u cell.Untried) bool { return strings.Contains(u.Flag, strings.Join(keyInBody, " ")) }
+		suggests := func(u trial.Untried) bool { return strings.Contains(u.Flag, strings.Join(keyInBody, " ")) }
 		if !r.Passed() || !slices.ContainsFunc(r.NotTried, suggests) {
 			t.Errorf("%d cells break, and not tried are %v", r.Broken, r.NotTried)
 		}

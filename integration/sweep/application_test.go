@@ -11,8 +11,9 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
+	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/note"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
 	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
 	"github.com/fencepostmq/fencepost/internal/testkit/servertest"
@@ -108,7 +109,7 @@ func testApplicationThatCancels(t *testing.T, server sqlServer) {
 	args := application{"api", "orders-with-cancel.http"}.args(t, server, "commits-first")
 	r := sweepCommand(t, nil, []string{"--only", "produce/before/kill/POST-orders-id-cancel", "--only", "end_txn"}, args)
 	wantFinding(t, r, cell.HalfDone, `It is in table "orders", and not in topic "cancellations"`)
-	if !slices.ContainsFunc(r.NotTried, func(u cell.Untried) bool { return u.What == "--only end_txn" }) {
+	if !slices.ContainsFunc(r.NotTried, func(u trial.Untried) bool { return u.What == "--only end_txn" }) {
 		t.Errorf("the report does not name the pattern without a cell: %v", r.NotTried)
 	}
 }

@@ -15,7 +15,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
+	"github.com/fencepostmq/fencepost/internal/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
 	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
 	"github.com/fencepostmq/fencepost/internal/testkit/servertest"
@@ -118,7 +119,7 @@ func TestDependencyTables(t *testing.T) {
 	wantFinding(t, r, cell.WrongValue, `latest.Re vision of "ana" is 39, and 27 without faults`, `--expect 'audit.Log "1"=at-least-once'`)
 	// The column entry has a serial id, and differs without a flag. With two databases, a table has the name of its own.
 	r = sweep("--dependency", "OTHER_URL="+newBilling(t, pg), "--ignore", `DATABASE_URL.audit.Log "1"`, "--ignore", "DATABASE_URL.latest.Re vision")
-	if !r.Passed() || len(r.Cells) != 1 || !slices.ContainsFunc(r.NotTried, func(u cell.Untried) bool { return u.What == "faults at OTHER_URL" }) {
+	if !r.Passed() || len(r.Cells) != 1 || !slices.ContainsFunc(r.NotTried, func(u trial.Untried) bool { return u.What == "faults at OTHER_URL" }) {
 		t.Errorf("%d of %d cells break; not tried: %v", r.Broken, len(r.Cells), r.NotTried)
 	}
 }

@@ -11,7 +11,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
+	"github.com/fencepostmq/fencepost/internal/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
 	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
 	"github.com/fencepostmq/fencepost/internal/testkit/servertest"
@@ -81,7 +82,7 @@ func sweepH2Recipe(t *testing.T, pg *servertest.Postgres, env []string, flags ..
 }
 
 func pointsToH2(r result.Result) bool {
-	return slices.ContainsFunc(r.NotTried, func(u cell.Untried) bool { return strings.Contains(u.Why, "fencepost docs databases#h2") })
+	return slices.ContainsFunc(r.NotTried, func(u trial.Untried) bool { return strings.Contains(u.Why, "fencepost docs databases#h2") })
 }
 
 // onlyFile returns the absolute path of the one file that matches a pattern.

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/testkit/servertest"
 )
 
@@ -23,7 +23,7 @@ func TestDependencyUntested(t *testing.T) {
 	if want := `the URL's user may not read table "closed.audit" and table "bookings"`; !r.Passed() || !slices.Contains(r.Untested, want) {
 		t.Errorf("%d cells break, and untested is %q; want a pass with %q", r.Broken, r.Untested, want)
 	}
-	if !slices.ContainsFunc(r.NotTried, func(u cell.Untried) bool { return u.What == "the recovery of a two-phase commit at DATABASE_URL" }) {
+	if !slices.ContainsFunc(r.NotTried, func(u trial.Untried) bool { return u.What == "the recovery of a two-phase commit at DATABASE_URL" }) {
 		t.Errorf("not tried: %+v, want the two-phase commit", r.NotTried)
 	}
 }

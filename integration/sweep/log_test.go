@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
+	"github.com/fencepostmq/fencepost/internal/cell"
 )
 
 // TestLog has a service that logs an error among thousands of usual lines, and prints nothing new after a kill.

@@ -7,7 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
+	"github.com/fencepostmq/fencepost/internal/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
@@ -68,7 +69,7 @@ func TestLongOutageWithinTimeout(t *testing.T) {
 	for rule, flags := range map[string][]string{"outage 15s ": nil, "outage 35s ": {"--outage", "35s"}} {
 		r := sweepCommand(t, nil, append(flags, "--only", "long-outage", "--timeout", "30s"), program)
 		wantCells(t, r, 2, cell.ExactlyOnce)
-		namesSetting := func(u cell.Untried) bool { return strings.Contains(u.Why, "delivery.timeout.ms") }
+		namesSetting := func(u trial.Untried) bool { return strings.Contains(u.Why, "delivery.timeout.ms") }
 		if !slices.ContainsFunc(r.NotTried, namesSetting) || !strings.HasPrefix(r.Cells[0].Rule, rule) {
 			t.Errorf("the rule is %q, and not tried are %v", r.Cells[0].Rule, r.NotTried)
 		}

@@ -7,7 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
+	"github.com/fencepostmq/fencepost/internal/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
 
@@ -69,6 +70,6 @@ func TestDependencyExpiringMarks(t *testing.T) {
 	}
 }
 
-func hasUntried(all []cell.Untried, what string) bool {
-	return slices.ContainsFunc(all, func(u cell.Untried) bool { return strings.Contains(u.What, what) })
+func hasUntried(all []trial.Untried, what string) bool {
+	return slices.ContainsFunc(all, func(u trial.Untried) bool { return strings.Contains(u.What, what) })
 }

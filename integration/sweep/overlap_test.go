@@ -7,7 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
+	"github.com/fencepostmq/fencepost/internal/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
@@ -74,7 +75,9 @@ func testRightApplicationsWithTwoRequests(t *testing.T, server sqlServer) {
 			for range sweeps {
 				r := sweepOverlaps(t, server, design, "", "--only", "slow-commit", "--only", "lost-update")
 				wantExactlyOnce(t, r)
-				saysHow := slices.ContainsFunc(r.NotTried, func(u cell.Untried) bool { return strings.Contains(u.Why, "add two requests that change the same row") })
+				saysHow := slices.ContainsFunc(r.NotTried, func(u trial.Untried) bool {
+					return strings.Contains(u.Why, "add two requests that change the same row")
+				})
 				if len(r.Cells) != cells || saysHow != (cells == 1) {
 					t.Errorf("%d cells, want %d; not tried: %v", len(r.Cells), cells, r.NotTried)
 				}

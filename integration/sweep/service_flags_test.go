@@ -15,7 +15,8 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
+	"github.com/fencepostmq/fencepost/internal/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
 	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
@@ -122,7 +123,7 @@ func TestSecondInstance(t *testing.T) {
 	t.Run("it cannot start", func(t *testing.T) {
 		t.Parallel()
 		r := sweepService(t, nil, "inbox", "one-port", "--only", "fetch/after/pause")
-		if c := r.Cells[0]; c.Outcome != cell.NotReached || !strings.Contains(c.Note, "{port:NAME}") || !slices.Contains(r.NotTried, cell.Untried{What: "a pause while a second instance takes over", Why: "not reached"}) {
+		if c := r.Cells[0]; c.Outcome != cell.NotReached || !strings.Contains(c.Note, "{port:NAME}") || !slices.Contains(r.NotTried, trial.Untried{What: "a pause while a second instance takes over", Why: "not reached"}) {
 			t.Errorf("%s with the note %q; not tried: %v", c.Outcome, c.Note, r.NotTried)
 		}
 	})

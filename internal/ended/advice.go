@@ -1,26 +1,27 @@
 package ended
 
 import (
+	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 )
 
 // AdviceAfterFailure returns what to do about a program that ends with an error in a cell.
-func AdviceAfterFailure(c Cell, client verdict.Library) string {
+func AdviceAfterFailure(c cell.Cell, client verdict.Library) string {
 	const reported = "the program has reported the error"
 	switch c.Fault {
-	case Fatal, OnePartitionFatal:
+	case cell.Fatal, cell.OnePartitionFatal:
 		return "nothing: " + reported + ", and no retry cures it"
-	case LongOutage:
+	case cell.LongOutage:
 		return "nothing: " + reported + ", with which its client has given up"
-	case Drop:
+	case cell.Drop:
 		return reported + ", but a retry on a new connection would have worked: let the client retry for longer, if it can (see fencepost docs clients#defaults). " +
 			"A loop in your own code can make duplicates"
-	case Disconnect, Crash:
+	case cell.Disconnect, cell.Crash:
 		advice := reported + ", but the client's own retry on a new connection would have worked"
 		if client.RetryFirstRequest != "" {
 			return advice + ". If the first request of a connection is cut, this client retries only with " + client.RetryFirstRequest
 		}
-		if c.Fault == Crash { // a client may use up its retries while the port is closed
+		if c.Fault == cell.Crash { // a client may use up its retries while the port is closed
 			return advice + ": let it retry for longer"
 		}
 		return advice + ": turn its retries on, and wait for the result of each send before you close it"
@@ -29,12 +30,12 @@ func AdviceAfterFailure(c Cell, client verdict.Library) string {
 }
 
 // AllowFailure is the allowance for a program that may give up after any fault. It allows no duplicate, and no loss that the program does not report.
-const AllowFailure = "*=" + string(ProgramFailed)
+const AllowFailure = "*=" + string(cell.ProgramFailed)
 
 // AllowKeeping returns the allowance for a program that keeps a failed record for its next run, and so has a loss in a combined cell.
-func AllowKeeping(c Cell, loss Outcome) string {
-	if loss == WrongCount {
-		loss = Missing // which covers both phases
+func AllowKeeping(c cell.Cell, loss cell.Outcome) string {
+	if loss == cell.WrongCount {
+		loss = cell.Missing // which covers both phases
 	}
 	return c.Fault + "=" + string(loss)
 }

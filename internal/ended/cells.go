@@ -1,9 +1,14 @@
+// Package ended has the cells and the judge of a program that ends, such as a producer that writes some records.
+//
+// The sweeps of a Go function need nothing else, and internal/sweep builds on it. It knows no processes and no databases.
 package ended
 
 import (
 	"fmt"
 	"slices"
 	"time"
+
+	"github.com/fencepostmq/fencepost/internal/cell"
 )
 
 // A FaultKind is a fault of the sweep, with its action for Produce and for requests to a coordinator.
@@ -11,14 +16,14 @@ type FaultKind struct{ Name, Produce, coordinator string }
 
 // The errors are ones that brokers really return in such a situation.
 var (
-	disconnect = FaultKind{Disconnect, "disconnect", "disconnect"}
-	retriable  = FaultKind{Retriable, "error NOT_LEADER_OR_FOLLOWER", "error COORDINATOR_LOAD_IN_PROGRESS"}
-	FatalError = FaultKind{Fatal, "error INVALID_RECORD", "error CLUSTER_AUTHORIZATION_FAILED"}
+	disconnect = FaultKind{cell.Disconnect, "disconnect", "disconnect"}
+	retriable  = FaultKind{cell.Retriable, "error NOT_LEADER_OR_FOLLOWER", "error COORDINATOR_LOAD_IN_PROGRESS"}
+	FatalError = FaultKind{cell.Fatal, "error INVALID_RECORD", "error CLUSTER_AUTHORIZATION_FAILED"}
 )
 
 // atEach returns the action for the cell that hits each batch.
 func (f FaultKind) atEach() string {
-	if f.Name == Crash { // after a few long crashes, no broker would be left
+	if f.Name == cell.Crash { // after a few long crashes, no broker would be left
 		return CrashAction
 	}
 	return f.Produce
@@ -26,12 +31,8 @@ func (f FaultKind) atEach() string {
 
 func delayFault(delay time.Duration) FaultKind {
 	action := fmt.Sprintf("delay %s", delay)
-	return FaultKind{Delay, action, action}
+	return FaultKind{cell.Delay, action, action}
 }
-
-// AcceptsUnknown reports whether the broker of a cell accepts a first batch that does not begin at sequence 0, as Apache Kafka does. After a
-// fatal error or a long outage, a client may skip the sequences of the batch that it has given up.
-func AcceptsUnknown(c Cell) bool { return c.Fault == Fatal || IsCombined(c) }
 
 // An outage leaves the partitions without a leader for longer than the retries of many applications take.
 const (
@@ -51,10 +52,10 @@ func CanLose(w Workload) bool { return w.Produces > 0 && w.Brokers > 1 && !w.Ups
 func ClusterFaults(w Workload, l Lengths) (kinds []FaultKind) {
 	if w.Brokers > 1 {
 		action := "crash " + l.down(w)
-		kinds = append(kinds, FaultKind{Crash, action, action})
+		kinds = append(kinds, FaultKind{cell.Crash, action, action})
 	}
 	if w.Brokers > 1 && !w.Upstream {
-		kinds = append(kinds, FaultKind{Move, "move", "move"})
+		kinds = append(kinds, FaultKind{cell.Move, "move", "move"})
 	}
 	return kinds
 }
@@ -62,24 +63,24 @@ func ClusterFaults(w Workload, l Lengths) (kinds []FaultKind) {
 // StrictCells returns the cells in which a program that ends has to succeed, unless the error is fatal. Each fault fires before
 // or after the broker handles the first, the middle or the last Produce or InitProducerId request, or the first attempt of
 // every batch. With several brokers, the faults crash and move are added. They also fire on OffsetCommit and EndTxn.
-func StrictCells(w Workload, l Lengths) (cells []Cell) {
-	kinds := append([]FaultKind{disconnect, {Drop, "drop", "drop"}, retriable, FatalError, delayFault(l.Delay)}, ClusterFaults(w, l)...)
-	for _, phase := range Phases {
+func StrictCells(w Workload, l Lengths) (cells []cell.Cell) {
+	kinds := append([]FaultKind{disconnect, {cell.Drop, "drop", "drop"}, retriable, FatalError, delayFault(l.Delay)}, ClusterFaults(w, l)...)
+	for _, phase := range cell.Phases {
 		produces, _ := w.requests(phase)
 		for _, f := range kinds {
 			rule := fmt.Sprintf("%s %s produce attempt=1", f.Produce, phase)
-			for _, at := range Positions(produces) {
-				cells = append(cells, NewCell("produce", phase, f.Name, at.Name, rule+at.Condition()))
+			for _, at := range cell.Positions(produces) {
+				cells = append(cells, cell.New("produce", phase, f.Name, at.Name, rule+at.Condition()))
 			}
 			if produces > 1 { // attempt=1 would also match each retry that has a new timestamp
-				cells = append(cells, NewCell("produce", phase, f.Name, Each, fmt.Sprintf("%s %s produce batch=new times=all", f.atEach(), phase)))
+				cells = append(cells, cell.New("produce", phase, f.Name, cell.Each, fmt.Sprintf("%s %s produce batch=new times=all", f.atEach(), phase)))
 			}
 		}
 	}
-	for _, phase := range Phases {
+	for _, phase := range cell.Phases {
 		_, inits := w.requests(phase)
 		for _, f := range kinds {
-			if f.Name != Move { // a producer id has no leader
+			if f.Name != cell.Move { // a producer id has no leader
 				cells = append(cells, coordinatorCells("init_producer_id", phase, f, inits)...)
 			}
 		}
@@ -89,35 +90,35 @@ func StrictCells(w Workload, l Lengths) (cells []Cell) {
 
 // LenientCells returns the cells that break only for a lost or duplicated record: an outage, a batch that is lost with its leader, and
 // faults on OffsetCommit and EndTxn that need no second broker.
-func LenientCells(w Workload, l Lengths) (cells []Cell) {
+func LenientCells(w Workload, l Lengths) (cells []cell.Cell) {
 	if w.Produces > 0 {
-		cells = append(cells, NewCell("produce", Before, Outage, First, OutageAction+" before produce"+OutageLength))
+		cells = append(cells, cell.New("produce", cell.Before, cell.Outage, cell.First, OutageAction+" before produce"+OutageLength))
 	}
 	if CanLose(w) {
-		cells = append(cells, NewCell("produce", After, Lose, First, "crash lose "+l.down(w)+" after produce attempt=1"))
+		cells = append(cells, cell.New("produce", cell.After, cell.Lose, cell.First, "crash lose "+l.down(w)+" after produce attempt=1"))
 	}
 	return append(cells, w.commitCells([]FaultKind{disconnect, retriable})...)
 }
 
 // LateCommitCells returns the lenient cells in which a transaction is committed, and the response comes late. They find a program that takes
 // a timeout for a failure. fencepost.Sweep lacks them, because its test reports a timeout with t.Fatal, which no cell can allow.
-func LateCommitCells(w Workload, delay time.Duration) []Cell {
-	return coordinatorCells("end_txn", After, delayFault(delay), w.TxnEnds)
+func LateCommitCells(w Workload, delay time.Duration) []cell.Cell {
+	return coordinatorCells("end_txn", cell.After, delayFault(delay), w.TxnEnds)
 }
 
 // IsLenient reports whether the cell is one of LenientCells, LateCommitCells or OnePartitionCells, or is combined.
-func IsLenient(c Cell) bool {
+func IsLenient(c cell.Cell) bool {
 	switch c.Fault {
-	case Outage, Lose, OnePartition, LongOutage, OnePartitionFatal:
+	case cell.Outage, cell.Lose, cell.OnePartition, cell.LongOutage, cell.OnePartitionFatal:
 		return true
-	case Disconnect, Retriable, Delay:
+	case cell.Disconnect, cell.Retriable, cell.Delay:
 		return c.API == "offset_commit" || c.API == "end_txn"
 	}
 	return false
 }
 
-func (w Workload) commitCells(kinds []FaultKind) (cells []Cell) {
-	for _, phase := range Phases {
+func (w Workload) commitCells(kinds []FaultKind) (cells []cell.Cell) {
+	for _, phase := range cell.Phases {
 		for _, f := range kinds {
 			cells = slices.Concat(cells, coordinatorCells("offset_commit", phase, f, w.Commits), coordinatorCells("end_txn", phase, f, w.TxnEnds))
 		}
@@ -125,28 +126,28 @@ func (w Workload) commitCells(kinds []FaultKind) (cells []Cell) {
 	return cells
 }
 
-func coordinatorCells(api, phase string, f FaultKind, requests int) (cells []Cell) {
-	for _, at := range Positions(requests) {
-		cells = append(cells, NewCell(api, phase, f.Name, at.Name, fmt.Sprintf("%s %s %s%s", f.coordinator, phase, api, at.Condition())))
+func coordinatorCells(api, phase string, f FaultKind, requests int) (cells []cell.Cell) {
+	for _, at := range cell.Positions(requests) {
+		cells = append(cells, cell.New(api, phase, f.Name, at.Name, fmt.Sprintf("%s %s %s%s", f.coordinator, phase, api, at.Condition())))
 	}
 	return cells
 }
 
 // PossibleCells returns the cells of a program that ends and sends everything several times.
-func PossibleCells(brokers int, upstream bool) []Cell {
+func PossibleCells(brokers int, upstream bool) []cell.Cell {
 	w := Workload{Produces: 3, Inits: 3, HandledProduces: 3, HandledInits: 3, Commits: 3, TxnEnds: 3, Brokers: brokers, Upstream: upstream}
 	return slices.Concat(singleFaultCells(w, Lengths{Delay: time.Second}), possibleCombinedCells())
 }
 
-func singleFaultCells(w Workload, l Lengths) []Cell {
+func singleFaultCells(w Workload, l Lengths) []cell.Cell {
 	return slices.Concat(StrictCells(w, l), LenientCells(w, l), LateCommitCells(w, l.Delay))
 }
 
 // AllCells returns all cells of a program that ends and writes to some topics.
-func AllCells(w Workload, shared SharedPartition, topics []Topic, l Lengths) []Cell {
+func AllCells(w Workload, shared SharedPartition, topics []Topic, l Lengths) []cell.Cell {
 	return slices.Concat(
 		singleFaultCells(w, l), OnePartitionCells(shared),
-		longOutageCells(w, l.longOutage()), topicOutageCells(topics, l.longOutage()), shared.cells(OnePartitionFatal, FatalError))
+		longOutageCells(w, l.longOutage()), topicOutageCells(topics, l.longOutage()), shared.cells(cell.OnePartitionFatal, FatalError))
 }
 
 // A SharedPartition is a partition whose batch has shared a Produce with other batches. The zero value is none.
@@ -156,14 +157,18 @@ type SharedPartition struct {
 }
 
 // OnePartitionCells returns the cell in which one partition of a Produce fails, if the program writes to several in one request.
-func OnePartitionCells(shared SharedPartition) []Cell { return shared.cells(OnePartition, retriable) }
+func OnePartitionCells(shared SharedPartition) []cell.Cell {
+	return shared.cells(cell.OnePartition, retriable)
+}
 
-func (p SharedPartition) cells(fault string, kind FaultKind) []Cell {
+func (p SharedPartition) cells(fault string, kind FaultKind) []cell.Cell {
 	if p.Topic == "" {
 		return nil
 	}
-	return []Cell{NewCell("produce", Before, fault, First, fmt.Sprintf("%s before produce topic=%s partition=%d attempt=1", kind.Produce, p.Topic, p.Number))}
+	return []cell.Cell{cell.New("produce", cell.Before, fault, cell.First, fmt.Sprintf("%s before produce topic=%s partition=%d attempt=1", kind.Produce, p.Topic, p.Number))}
 }
 
 // NeedsSeveralBatches reports whether the rule of a cell may fire only on a Produce to several partitions.
-func NeedsSeveralBatches(c Cell) bool { return c.Fault == OnePartition || c.Fault == OnePartitionFatal }
+func NeedsSeveralBatches(c cell.Cell) bool {
+	return c.Fault == cell.OnePartition || c.Fault == cell.OnePartitionFatal
+}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 )
 
@@ -18,13 +19,13 @@ type Rules struct {
 
 // A Decision is the result of a cell, before the user's allowances.
 type Decision struct {
-	Outcome Outcome
+	Outcome cell.Outcome
 	Breaks  bool
 	Excuse  string // why an error is right although a retry cures the fault, or "". With Strict, the cell still breaks
 }
 
 // Decide is Judge with the rules of a sweep.
-func Decide(c Cell, end End, v *verdict.Report, rules Rules) (d Decision) {
+func Decide(c cell.Cell, end End, v *verdict.Report, rules Rules) (d Decision) {
 	d.Outcome, d.Breaks = Judge(c, end, v, rules.Expect)
 	switch {
 	case IsTopicOutage(c): // only a copy counts, because a program may drop the records of one topic on purpose, such as its metrics
@@ -33,9 +34,9 @@ func Decide(c Cell, end End, v *verdict.Report, rules Rules) (d Decision) {
 		if ok {
 			d.Outcome = copied
 		}
-	case d.Outcome == Hung && rules.HangBreaks:
+	case d.Outcome == cell.Hung && rules.HangBreaks:
 		d.Breaks = true
-	case d.Outcome == ProgramFailed && d.Breaks:
+	case d.Outcome == cell.ProgramFailed && d.Breaks:
 		d.Excuse = rules.excuseOfError(c, end)
 		d.Breaks = d.Excuse == "" || rules.Strict
 	}
@@ -46,7 +47,7 @@ func Decide(c Cell, end End, v *verdict.Report, rules Rules) (d Decision) {
 const patience = time.Second
 
 // excuseOfError returns why a program was right to give up, or "".
-func (r Rules) excuseOfError(c Cell, end End) string {
+func (r Rules) excuseOfError(c cell.Cell, end End) string {
 	const notStarted = "no record had been sent"
 	switch {
 	case !end.Reached:

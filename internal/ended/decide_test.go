@@ -3,6 +3,7 @@ package ended
 import (
 	"testing"
 
+	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 )
 
@@ -23,7 +24,7 @@ func TestErrorAfterTemporaryFault(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			c.end.Code = 1
 			breaks := func(rules Rules) bool {
-				return Decide(Cell{API: c.api, Fault: Crash}, c.end, new(verdictWith()), rules).Breaks
+				return Decide(cell.Cell{API: c.api, Fault: cell.Crash}, c.end, new(verdictWith()), rules).Breaks
 			}
 			if process, function := breaks(Rules{}), breaks(Rules{MayGiveUp: true}); process != c.ofProcess || function != c.ofFunction {
 				t.Errorf("it breaks for a process: %v, and for a function: %v", process, function)

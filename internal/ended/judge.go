@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 )
 
@@ -27,15 +28,15 @@ func (e End) Failed() bool { return e.Hung || e.Code != 0 }
 var unnoticedKinds = []verdict.Kind{verdict.FalselyAcknowledged, verdict.Duplicated, verdict.ProbablyDuplicated, verdict.CommittedTwice}
 
 // harmlessOutcomes leave every record stored once, or the program has reported the failure. They do not break a lenient cell.
-var harmlessOutcomes = []Outcome{
-	ProgramFailed, Hung, InDoubt, CouldNotRun, Unconfirmed, OutcomeOfKind(verdict.CommitUnconfirmed),
+var harmlessOutcomes = []cell.Outcome{
+	cell.ProgramFailed, cell.Hung, cell.InDoubt, cell.CouldNotRun, cell.Unconfirmed, cell.OutcomeOfKind(verdict.CommitUnconfirmed),
 }
 
 // Judge returns the outcome of a cell of a program that ends, and reports whether it breaks the cell.
-func Judge(c Cell, end End, v *verdict.Report, promise verdict.Promise) (o Outcome, breaks bool) {
+func Judge(c cell.Cell, end End, v *verdict.Report, promise verdict.Promise) (o cell.Outcome, breaks bool) {
 	if !end.Failed() && v.State != verdict.Pending {
 		if !end.Reached && v.State == verdict.ExactlyOnce {
-			return NotReached, false
+			return cell.NotReached, false
 		}
 		if v.State.Passed() {
 			return worstOf(verdict.Kinds, v), false
@@ -46,49 +47,49 @@ func Judge(c Cell, end End, v *verdict.Report, promise verdict.Promise) (o Outco
 		return judgeSuccess(o, v, promise)
 	}
 	if IsCombined(c) && mayOnlyLookRepeated(o, v) {
-		return ProgramFailed, false
+		return cell.ProgramFailed, false
 	}
 	if IsLenient(c) && slices.Contains(harmlessOutcomes, o) {
 		if !end.Failed() && HasKind(v, verdict.Reordered) { // an unconfirmed send must not hide a wrong order
-			return Reordered, true
+			return cell.Reordered, true
 		}
 		return o, false
 	}
-	if o == ProgramFailed && c.Fault == Fatal {
+	if o == cell.ProgramFailed && c.Fault == cell.Fatal {
 		return o, false // a program may exit after an error that no retry cures
 	}
 	return o, true
 }
 
 // outcomeOfFailure returns the outcome if the program has failed, or if its verdict has not passed.
-func outcomeOfFailure(c Cell, end End, v *verdict.Report, promise verdict.Promise) Outcome {
+func outcomeOfFailure(c cell.Cell, end End, v *verdict.Report, promise verdict.Promise) cell.Outcome {
 	unnoticed := worstOf(forbidden(unnoticedKinds, promise), v)
 	switch {
 	case end.Hung && !IsLenient(c):
-		return Hung
-	case end.Failed() && unnoticed != ExactlyOnce:
+		return cell.Hung
+	case end.Failed() && unnoticed != cell.ExactlyOnce:
 		return unnoticed
 	case end.Hung:
-		return Hung
+		return cell.Hung
 	case end.Code != 0:
-		return ProgramFailed
+		return cell.ProgramFailed
 	case v.State == verdict.Pending:
-		return CouldNotRun // there were too many records to decide; the report says so
+		return cell.CouldNotRun // there were too many records to decide; the report says so
 	}
-	if worst := worstOf(forbidden(verdict.Kinds, promise), v); worst != ExactlyOnce {
+	if worst := worstOf(forbidden(verdict.Kinds, promise), v); worst != cell.ExactlyOnce {
 		return worst
 	}
-	return InDoubt
+	return cell.InDoubt
 }
 
 // worstOf returns the outcome for the first of kinds that the verdict has found, or ExactlyOnce.
-func worstOf(kinds []verdict.Kind, v *verdict.Report) Outcome {
+func worstOf(kinds []verdict.Kind, v *verdict.Report) cell.Outcome {
 	for _, k := range kinds {
 		if HasKind(v, k) {
-			return OutcomeOfKind(k)
+			return cell.OutcomeOfKind(k)
 		}
 	}
-	return ExactlyOnce
+	return cell.ExactlyOnce
 }
 
 // HasKind reports whether a verdict has a finding of a kind.

@@ -3,22 +3,23 @@ package ended
 import (
 	"slices"
 
+	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 )
 
 // This file has what differs in the combined cells, in which a send fails for good.
 
 // judgeSuccess judges a program that has reported a success, although its verdict has not passed. o is the worst outcome of that verdict.
-func judgeSuccess(o Outcome, v *verdict.Report, promise verdict.Promise) (_ Outcome, breaks bool) {
+func judgeSuccess(o cell.Outcome, v *verdict.Report, promise verdict.Promise) (_ cell.Outcome, breaks bool) {
 	switch damage := damageDespiteSuccess(v, promise); {
-	case damage == ExactlyOnce:
+	case damage == cell.ExactlyOnce:
 		return o, false
-	case damage != Missing || !mayHaveReplaced(v):
+	case damage != cell.Missing || !mayHaveReplaced(v):
 		return damage, true
 	case slices.ContainsFunc(v.Topics, verdict.HasSurplus):
-		return WrongCount, true
+		return cell.WrongCount, true
 	}
-	return Undecided, false
+	return cell.Undecided, false
 }
 
 // mayHaveReplaced reports whether the program may have stored another record for each that is missing.
@@ -32,8 +33,8 @@ func mayHaveReplaced(v *verdict.Report) bool {
 
 // mayOnlyLookRepeated reports whether the only damage is equal records that need not be copies.
 // For example, the send of a heartbeat fails although it is stored, and the next heartbeat looks like its repeat.
-func mayOnlyLookRepeated(o Outcome, v *verdict.Report) bool {
-	if o != ProbablyDuplicated || HasKind(v, verdict.CommittedTwice) {
+func mayOnlyLookRepeated(o cell.Outcome, v *verdict.Report) bool {
+	if o != cell.ProbablyDuplicated || HasKind(v, verdict.CommittedTwice) {
 		return false
 	}
 	if slices.ContainsFunc(v.Topics, isUncounted) {
@@ -46,24 +47,24 @@ func isUncounted(t verdict.Topic) bool { return t.Expected == nil }
 
 // damageDespiteSuccess returns what is wrong with the records of a program that has reported a success, or ExactlyOnce. A duplicate comes before
 // a loss, because users allow the loss if their program keeps the record.
-func damageDespiteSuccess(v *verdict.Report, promise verdict.Promise) Outcome {
+func damageDespiteSuccess(v *verdict.Report, promise verdict.Promise) cell.Outcome {
 	kinds := append(forbidden(unnoticedKinds, promise), verdict.Missing, verdict.Skipped, verdict.NeverCommitted)
-	if worst := worstOf(kinds, v); worst != ExactlyOnce {
+	if worst := worstOf(kinds, v); worst != cell.ExactlyOnce {
 		return worst
 	}
 	// For example, the program stops at an unconfirmed record, or sends it again with a new time in its value.
 	if slices.ContainsFunc(v.Topics, verdict.LacksRecords) || slices.ContainsFunc(v.Topics, verdict.HasSurplus) {
-		return WrongCount
+		return cell.WrongCount
 	}
 	return worstOf([]verdict.Kind{verdict.Reordered}, v)
 }
 
 // surplusCopies returns the outcome for a topic with a duplicate and more records than without faults. ok is false if there is none.
-func surplusCopies(v *verdict.Report) (o Outcome, ok bool) {
+func surplusCopies(v *verdict.Report) (o cell.Outcome, ok bool) {
 	for _, t := range v.Topics {
 		for _, kind := range []verdict.Kind{verdict.Duplicated, verdict.ProbablyDuplicated, verdict.CommittedTwice} {
 			if t.Totals[kind] > 0 && verdict.HasTooMany(t) {
-				return OutcomeOfKind(kind), true
+				return cell.OutcomeOfKind(kind), true
 			}
 		}
 	}
@@ -71,9 +72,9 @@ func surplusCopies(v *verdict.Report) (o Outcome, ok bool) {
 }
 
 // IsLoss reports whether an outcome means only that the program has not written some records.
-func IsLoss(o Outcome, v *verdict.Report) bool {
-	if o == WrongCount {
+func IsLoss(o cell.Outcome, v *verdict.Report) bool {
+	if o == cell.WrongCount {
 		return !slices.ContainsFunc(v.Topics, verdict.HasSurplus)
 	}
-	return o == Missing || o == Lost
+	return o == cell.Missing || o == cell.Lost
 }

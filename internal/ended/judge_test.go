@@ -3,6 +3,7 @@ package ended
 import (
 	"testing"
 
+	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 )
 
@@ -18,43 +19,43 @@ func TestJudge(t *testing.T) {
 		name, fault string
 		end         End
 		v           verdict.Report
-		want        Outcome
+		want        cell.Outcome
 		breaks      bool
 	}{
-		{"exactly once", Drop, ok, verdictWith(), ExactlyOnce, false},
-		{"no topic was written", Drop, ok, verdict.Report{State: verdict.ExactlyOnce}, ExactlyOnce, false},
-		{"the rule never fired", Drop, End{}, verdictWith(), NotReached, false},
-		{"a failed program", Drop, failed, verdictWith(), ProgramFailed, true},
-		{"a failed program after a fatal error", Fatal, failed, verdictWith(), ProgramFailed, false},
-		{"a failure and a missing record, which the user knows", Drop, failed, verdictWith(missing), ProgramFailed, true},
-		{"a failure and fewer records", Drop, failed, verdictWith(wrongCount), ProgramFailed, true},
-		{"a failure and a duplicate, which the user does not know", Drop, failed, verdictWith(missing, duplicated), Duplicated, true},
-		{"a false acknowledgement after a fatal error", Fatal, failed, verdictWith(verdict.FalselyAcknowledged), "falsely acknowledged", true},
-		{"a missing record", Drop, ok, verdictWith(missing), "missing", true},
-		{"fewer records than without faults", Drop, ok, verdictWith(wrongCount), "wrong count", true},
-		{"an unconfirmed record", Drop, ok, verdictWith(unconfirmed), "unconfirmed", true},
-		{"the worst of several findings", Drop, ok, verdictWith(unconfirmed, missing, duplicated), "missing", true},
-		{"killed after --timeout", Drop, hung, verdictWith(), Hung, true},
-		{"too many records in doubt", Drop, ok, verdict.Report{State: verdict.Pending}, CouldNotRun, true},
-		{"a doubt with --strict", Drop, ok, verdict.Report{State: verdict.NotExactlyOnce}, InDoubt, true},
+		{"exactly once", cell.Drop, ok, verdictWith(), cell.ExactlyOnce, false},
+		{"no topic was written", cell.Drop, ok, verdict.Report{State: verdict.ExactlyOnce}, cell.ExactlyOnce, false},
+		{"the rule never fired", cell.Drop, End{}, verdictWith(), cell.NotReached, false},
+		{"a failed program", cell.Drop, failed, verdictWith(), cell.ProgramFailed, true},
+		{"a failed program after a fatal error", cell.Fatal, failed, verdictWith(), cell.ProgramFailed, false},
+		{"a failure and a missing record, which the user knows", cell.Drop, failed, verdictWith(missing), cell.ProgramFailed, true},
+		{"a failure and fewer records", cell.Drop, failed, verdictWith(wrongCount), cell.ProgramFailed, true},
+		{"a failure and a duplicate, which the user does not know", cell.Drop, failed, verdictWith(missing, duplicated), cell.Duplicated, true},
+		{"a false acknowledgement after a fatal error", cell.Fatal, failed, verdictWith(verdict.FalselyAcknowledged), "falsely acknowledged", true},
+		{"a missing record", cell.Drop, ok, verdictWith(missing), "missing", true},
+		{"fewer records than without faults", cell.Drop, ok, verdictWith(wrongCount), "wrong count", true},
+		{"an unconfirmed record", cell.Drop, ok, verdictWith(unconfirmed), "unconfirmed", true},
+		{"the worst of several findings", cell.Drop, ok, verdictWith(unconfirmed, missing, duplicated), "missing", true},
+		{"killed after --timeout", cell.Drop, hung, verdictWith(), cell.Hung, true},
+		{"too many records in doubt", cell.Drop, ok, verdict.Report{State: verdict.Pending}, cell.CouldNotRun, true},
+		{"a doubt with --strict", cell.Drop, ok, verdict.Report{State: verdict.NotExactlyOnce}, cell.InDoubt, true},
 
-		{"a failed program in an outage", Outage, failed, verdictWith(missing), ProgramFailed, false},
-		{"a program that hangs in an outage", Outage, hung, verdictWith(missing), Hung, false},
-		{"an unconfirmed record in an outage", Outage, ok, verdictWith(unconfirmed), "unconfirmed", false},
-		{"another order in an outage", Outage, ok, verdictWith(verdict.Reordered), Reordered, true},
-		{"the same beside an unconfirmed record", Outage, ok, verdictWith(unconfirmed, verdict.Reordered), Reordered, true},
-		{"a missing record in an outage", Outage, ok, verdictWith(missing), "missing", true},
-		{"a duplicate of a program that hangs in an outage", Outage, hung, verdictWith(duplicated), Duplicated, true},
+		{"a failed program in an outage", cell.Outage, failed, verdictWith(missing), cell.ProgramFailed, false},
+		{"a program that hangs in an outage", cell.Outage, hung, verdictWith(missing), cell.Hung, false},
+		{"an unconfirmed record in an outage", cell.Outage, ok, verdictWith(unconfirmed), "unconfirmed", false},
+		{"another order in an outage", cell.Outage, ok, verdictWith(verdict.Reordered), cell.Reordered, true},
+		{"the same beside an unconfirmed record", cell.Outage, ok, verdictWith(unconfirmed, verdict.Reordered), cell.Reordered, true},
+		{"a missing record in an outage", cell.Outage, ok, verdictWith(missing), "missing", true},
+		{"a duplicate of a program that hangs in an outage", cell.Outage, hung, verdictWith(duplicated), cell.Duplicated, true},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			if got, breaks := Judge(Cell{API: "produce", Fault: c.fault}, c.end, &c.v, ""); got != c.want || breaks != c.breaks {
+			if got, breaks := Judge(cell.Cell{API: "produce", Fault: c.fault}, c.end, &c.v, ""); got != c.want || breaks != c.breaks {
 				t.Errorf("got %q and %v, want %q and %v", got, breaks, c.want, c.breaks)
 			}
 		})
 	}
 	t.Run("a duplicate after a fatal error, at least once", func(t *testing.T) {
 		v := verdictWith(duplicated, missing)
-		if got, breaks := Judge(Cell{Fault: Fatal}, failed, &v, verdict.PromiseAtLeastOnce); got != ProgramFailed || breaks {
+		if got, breaks := Judge(cell.Cell{Fault: cell.Fatal}, failed, &v, verdict.PromiseAtLeastOnce); got != cell.ProgramFailed || breaks {
 			t.Errorf("got %q and %v", got, breaks)
 		}
 	})

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/fault"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
@@ -55,9 +56,9 @@ func (l Lengths) down(w Workload) string {
 }
 
 // OutageIn returns how long the user's Outage may keep a program waiting in a cell.
-func (l Lengths) OutageIn(c Cell) time.Duration {
-	crashesOnce := c.Fault == Lose || c.Fault == Crash && c.Position != Each
-	if crashesOnce || c.Fault == LongOutage {
+func (l Lengths) OutageIn(c cell.Cell) time.Duration {
+	crashesOnce := c.Fault == cell.Lose || c.Fault == cell.Crash && c.Position != cell.Each
+	if crashesOnce || c.Fault == cell.LongOutage {
 		return l.Outage
 	}
 	return 0

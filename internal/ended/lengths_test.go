@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/fencepostmq/fencepost/internal/cell"
 )
 
 func TestOutageSetsSingleCrashes(t *testing.T) {
@@ -20,7 +22,7 @@ func TestOutageSetsSingleCrashes(t *testing.T) {
 			t.Errorf("%q gets %s more", c.Rule, l.OutageIn(c))
 		}
 	}
-	if want := map[string]int{Crash: 8, Lose: 1, LongOutage: 4}; !maps.Equal(long, want) {
+	if want := map[string]int{cell.Crash: 8, cell.Lose: 1, cell.LongOutage: 4}; !maps.Equal(long, want) {
 		t.Errorf("the long faults are %v, want %v", long, want)
 	}
 	w.Upstream = true

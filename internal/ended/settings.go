@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 )
 
@@ -30,7 +31,7 @@ func (s *Settings[Option]) Check() error {
 
 func (s *Settings[Option]) allowances() (all []Allowance, err error) {
 	for _, entry := range s.Allow {
-		a, err := ParseAllowance(entry, OutcomeNames(Undecided, InDoubt, ProgramFailed, Hung, NotReached, CouldNotRun))
+		a, err := ParseAllowance(entry, cell.VerdictOutcomesAnd(cell.Undecided, cell.InDoubt, cell.ProgramFailed, cell.Hung, cell.NotReached, cell.CouldNotRun))
 		if err != nil {
 			return nil, fmt.Errorf("SweepAllow %w", err)
 		}
@@ -40,21 +41,21 @@ func (s *Settings[Option]) allowances() (all []Allowance, err error) {
 }
 
 // Allows reports whether the options accept an outcome of a cell.
-func (s *Settings[Option]) Allows(c Cell, o Outcome, v *verdict.Report) bool {
+func (s *Settings[Option]) Allows(c cell.Cell, o cell.Outcome, v *verdict.Report) bool {
 	allowed, _ := s.allowances() // see Check
 	allowed = AllowancesOf(c, allowed, s.Skip)
-	return slices.ContainsFunc(append(OtherNames(c, o, v), o), func(name Outcome) bool { return Allows(allowed, c, name) })
+	return slices.ContainsFunc(append(OtherNames(c, o, v), o), func(name cell.Outcome) bool { return Allows(allowed, c, name) })
 }
 
 // NoCell is the error of a sweep in which Select returns no cell.
 const NoCell = "SweepOnly and SweepSkip leave no cell; see fencepost docs cells#select-and-allow-cells"
 
 // Select returns the cells that the patterns choose, and a note for each pattern of Only or Allow that matches no cell.
-func (s *Settings[Option]) Select(all []Cell) (cells []Cell, notes []string) {
+func (s *Settings[Option]) Select(all []cell.Cell) (cells []cell.Cell, notes []string) {
 	check := func(option string, entries []string) {
 		for _, entry := range entries {
 			pattern, _, _ := strings.Cut(entry, "=")
-			if !slices.ContainsFunc(all, func(c Cell) bool { return c.Matches(pattern) }) {
+			if !slices.ContainsFunc(all, func(c cell.Cell) bool { return c.Matches(pattern) }) {
 				notes = append(notes, fmt.Sprintf("%s(%q) matches no cell of this sweep", option, entry))
 			}
 		}

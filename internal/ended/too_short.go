@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/fault"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 )
@@ -28,7 +29,7 @@ const (
 )
 
 // NotGivenUp describes the long outage of a cell that a client has outlasted.
-func NotGivenUp(c Cell, r *fault.Retrying) TooShort {
+func NotGivenUp(c cell.Cell, r *fault.Retrying) TooShort {
 	s := TooShort{What: "a send that the client gives up", Why: "it was still retrying when the outage ended"}
 	client := verdict.LibraryOf(r.Software, r.Client)
 	s.IsEndless = client.RetriesForEver(!r.Plain)
@@ -52,8 +53,8 @@ func NotGivenUp(c Cell, r *fault.Retrying) TooShort {
 }
 
 // NotTimedOut describes the delay of a cell in which the client has simply waited. ok is false for any other run.
-func NotTimedOut(c Cell, end End, o Outcome, client verdict.Library) (s TooShort, ok bool) {
-	if c.Fault != Delay || o != ExactlyOnce || end.SentAgain {
+func NotTimedOut(c cell.Cell, end End, o cell.Outcome, client verdict.Library) (s TooShort, ok bool) {
+	if c.Fault != cell.Delay || o != cell.ExactlyOnce || end.SentAgain {
 		return s, false
 	}
 	return TooShort{
@@ -71,7 +72,7 @@ func longerThan(tried, forDefault time.Duration) time.Duration {
 }
 
 // lengthOf returns how long the delay or the outage of a cell lasts.
-func lengthOf(c Cell) time.Duration {
+func lengthOf(c cell.Cell) time.Duration {
 	rule, _ := fault.Parse(c.Rule) // the broker has accepted it
 	return max(rule.Delay, rule.Outage)
 }

@@ -48,7 +48,7 @@ type Config struct {
 	// The packages above this one may add these parts.
 	Upstream       Upstream
 	Registry, HTTP Service
-	NewTracer      func(next wire.Handler, topicName func(id [16]byte) string) Tracer
+	NewTracer      func(next wire.Handler, s *Server) Tracer
 
 	// These are for "Copy command" on the page.
 	Flags         []string     // nil without the option CommandFlags

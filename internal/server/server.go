@@ -10,11 +10,11 @@ import (
 	"sync/atomic"
 
 	"github.com/fencepostmq/fencepost/internal/admin"
-	"github.com/fencepostmq/fencepost/internal/ended"
 	"github.com/fencepostmq/fencepost/internal/fault"
 	"github.com/fencepostmq/fencepost/internal/readback"
 	"github.com/fencepostmq/fencepost/internal/server/backend"
 	"github.com/fencepostmq/fencepost/internal/server/client"
+	"github.com/fencepostmq/fencepost/internal/server/count"
 	"github.com/fencepostmq/fencepost/internal/server/listener"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/fencepostmq/fencepost/internal/verdict/journal"
@@ -32,7 +32,7 @@ type Server struct {
 	Journal   *journal.Journal
 	Usage     Usage
 	Positions *admin.Positions
-	Counter   *ended.Counter
+	Counter   *count.Counter
 	Tracer    Tracer // or nil
 	Faults    *fault.Injector
 	Backend   backend.Backend
@@ -66,10 +66,10 @@ func New(c *Config) (_ *Server, err error) {
 	s.Faults.Cluster, s.Faults.Kill, s.Faults.Pause = s.Host, c.Kill, c.Pause
 	var handler wire.Handler = s.Faults
 	if c.NewTracer != nil {
-		s.Tracer = c.NewTracer(handler, s.Backend.TopicName)
+		s.Tracer = c.NewTracer(handler, s)
 		handler = s.Tracer
 	}
-	s.Counter = ended.NewCounter(handler)
+	s.Counter = count.New(handler)
 	if c.Counts {
 		s.Counter.Enable()
 	}

@@ -11,9 +11,9 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare/phrase"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 	"github.com/fencepostmq/fencepost/internal/sweep/play/runner"
 )
@@ -105,18 +105,18 @@ func (c calibrator) playToEnd(ctx context.Context) (a, b *recording.Recording, e
 	if c.at.Spec.Managed() {
 		return c.playTwo(ctx, play.EndsWithoutFaults, play.EndsWithoutFaults)
 	}
-	a, err = c.withCommand().play(ctx, play.EndsWithoutFaults, cell.Trial{})
+	a, err = c.withCommand().play(ctx, play.EndsWithoutFaults, trial.Trial{})
 	if err != nil || a.Survey.Criteria.Identity.Empty() {
 		return a, a, err
 	}
-	b, err = c.play(ctx, play.EndsWithoutFaults, cell.Trial{})
+	b, err = c.play(ctx, play.EndsWithoutFaults, trial.Trial{})
 	return a, b, err
 }
 
 // compareExtracted counts the records of a program that ends, because its outputs may not be compared.
 func (c calibrator) compareExtracted(ctx context.Context, given, extracted *recording.Recording) (err error) {
 	if extracted == given {
-		extracted, err = c.play(ctx, play.EndsWithoutFaults, cell.Trial{})
+		extracted, err = c.play(ctx, play.EndsWithoutFaults, trial.Trial{})
 	}
 	if err == nil && !maps.Equal(given.Survey.Workload.Records, extracted.Survey.Workload.Records) {
 		return errors.New("the extracted jar writes another number of records")
@@ -135,13 +135,13 @@ type commandError struct{ error }
 
 func (e commandError) Unwrap() error { return e.error }
 
-func (c calibrator) play(ctx context.Context, script *play.Script, t cell.Trial) (_ *recording.Recording, err error) {
+func (c calibrator) play(ctx context.Context, script *play.Script, t trial.Trial) (_ *recording.Recording, err error) {
 	defer func() {
 		if err != nil && c.at.KeepsCommand {
 			err = commandError{err}
 		}
 	}()
-	t.Purpose = cell.Learn
+	t.Purpose = trial.Learn
 	r, err := c.playRun(ctx, runner.Run{At: c.at, Script: script, Trial: t})
 	switch {
 	case ctx.Err() != nil:
@@ -177,12 +177,12 @@ func (c calibrator) playTwo(ctx context.Context, first, second *play.Script) (a,
 		quiet := c
 		quiet.at.Waiting = nil
 		// Other generated ids and another order of the partitions reveal the columns that cannot be compared, such as ids and running totals.
-		b, errB = quiet.play(ctx, second, cell.Trial{OtherIDs: c.at.Spec.HasDatabase()})
+		b, errB = quiet.play(ctx, second, trial.Trial{OtherIDs: c.at.Spec.HasDatabase()})
 	}
 	if !c.serially {
 		wg.Go(playSecond)
 	}
-	if a, err = c.withCommand().play(ctx, first, cell.Trial{}); c.serially && (err != nil || a.Ending == recording.Exited) {
+	if a, err = c.withCommand().play(ctx, first, trial.Trial{}); c.serially && (err != nil || a.Ending == recording.Exited) {
 		return a, a, err
 	} else if c.serially {
 		playSecond()
@@ -204,7 +204,7 @@ func (c calibrator) learn(ctx context.Context, script *play.Script) (*spec.Spec,
 	s := *c.at.Spec
 	for {
 		c.at.Spec, c.at.Baseline = &s, &baseline.Baseline{Spec: &s, Program: s.PresumedKind()}
-		r, err := c.withCommand().play(ctx, script, cell.Trial{})
+		r, err := c.withCommand().play(ctx, script, trial.Trial{})
 		if err != nil {
 			return nil, nil, err
 		}

@@ -8,9 +8,9 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 	"github.com/fencepostmq/fencepost/internal/sweep/play/runner"
 )
@@ -126,7 +126,7 @@ func (c calibrator) playSingles(ctx context.Context, snapshots *compare.Snapshot
 	if snapshots != nil {
 		quiet := c
 		quiet.at.Waiting, quiet.at.Obstacle = nil, nil
-		wg.Go(func() { runs.stepwise, errStepwise = quiet.play(ctx, play.TakeSnapshots(snapshots), cell.Trial{}) })
+		wg.Go(func() { runs.stepwise, errStepwise = quiet.play(ctx, play.TakeSnapshots(snapshots), trial.Trial{}) })
 	}
 	if c.serially {
 		wg.Wait()
@@ -147,7 +147,7 @@ func (c calibrator) probe(ctx context.Context) (*recording.Recording, error) {
 	if len(c.at.Spec.DependencySpecs) == 0 && len(c.at.Baseline.Profile.Kinds) < 2 {
 		return nil, nil
 	}
-	return c.play(ctx, play.FindPoints, cell.Trial{})
+	return c.play(ctx, play.FindPoints, trial.Trial{})
 }
 
 // addTo completes a baseline. usual is the run that its Survey is from.

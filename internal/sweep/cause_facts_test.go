@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/fencepostmq/fencepost/internal/server/count"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trace"
@@ -47,7 +48,9 @@ func TestFalseCauses(t *testing.T) {
 		{name: "no commit", sweep: ignoresError, want: `false: "committed after a write had failed"`,
 			falsify: func(r *recording.Recording) { r.Trace.Commits = nil }},
 		{name: "an idempotent producer", sweep: resends, want: `false: "turn on idempotence"`,
-			falsify: func(r *recording.Recording) { r.Trace.Topics["invoices"] = trace.Topic{HasIDs: true, WeakAcks: true} }},
+			falsify: func(r *recording.Recording) {
+				r.Trace.Topics["invoices"] = trace.Topic{HasIDs: true, Writes: count.Writes{WeakAcks: true}}
+			}},
 		{name: "a flag that is set", sweep: repeats, want: `false: "use --expect"`,
 			falsify: func(r *recording.Recording) {
 				if r.Survey != nil {

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"sync"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/play/runner"
 )
 
@@ -16,7 +16,7 @@ type controls struct {
 
 // beginControl queues a control, unless another cell has. A control that has failed is played again, up to maxTries times.
 func (s *scheduler) beginControl(run runner.Run) *runner.Pending {
-	run.Trial.Purpose = cell.Control
+	run.Trial.Purpose = trial.Control
 	// A baseline has the same Run as its guess, so the controls of the head start count.
 	c, key := s.controls, fmt.Sprintln(run.At.Baseline.Run, run.Trial.InputEnd, run.Trial.LeftOut, run.Trial.Pair)
 	c.mu.Lock()

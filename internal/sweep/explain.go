@@ -5,9 +5,9 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/faults"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 	"github.com/fencepostmq/fencepost/internal/sweep/play/runner"
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
@@ -20,12 +20,12 @@ import (
 const maxShrinks = 4
 
 // explain improves the causes of the cells. playAll returns the recording of each experiment, or nil for one that has failed.
-func explain(cells []result.CellResult, trials []cell.Trial, b *baseline.Baseline, playAll func([]runner.Run) []*recording.Recording) {
+func explain(cells []result.CellResult, trials []trial.Trial, b *baseline.Baseline, playAll func([]runner.Run) []*recording.Recording) {
 	if b.Program != spec.Service || b.Spec.Input.Len() == 0 {
 		return
 	}
 	if result.NeedsIdleRestarts(cells) { // first, because a window needs many records, and its bugs are then not shrunk
-		if r := playAll([]runner.Run{{Script: play.IdleRestarts, Trial: cell.Trial{Purpose: cell.RestartIdle}}})[0]; r != nil {
+		if r := playAll([]runner.Run{{Script: play.IdleRestarts, Trial: trial.Trial{Purpose: trial.RestartIdle}}})[0]; r != nil {
 			result.ExplainByIdleRestarts(cells, r, b)
 		}
 	}
@@ -33,8 +33,8 @@ func explain(cells []result.CellResult, trials []cell.Trial, b *baseline.Baselin
 	shrinks = shrinks[:min(len(shrinks), maxShrinks)]
 	var all []runner.Run
 	for _, s := range shrinks {
-		s.Trial.Purpose = cell.Shrink
-		control := cell.Trial{Purpose: cell.ControlShrink, Record: s.Trial.Record, AloneUntil: s.Trial.AloneUntil}
+		s.Trial.Purpose = trial.Shrink
+		control := trial.Trial{Purpose: trial.ControlShrink, Record: s.Trial.Record, AloneUntil: s.Trial.AloneUntil}
 		all = append(all, runner.Run{Script: play.Alone(faults.Of(s.Trial.Cell).Script), Trial: s.Trial}, runner.Run{Script: play.ControlOfAlone, Trial: control})
 	}
 	if all == nil {

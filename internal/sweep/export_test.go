@@ -6,9 +6,9 @@ import (
 	"slices"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 	"github.com/fencepostmq/fencepost/internal/sweep/play/runner"
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
@@ -77,7 +77,7 @@ func ResultOf(b *baseline.Baseline, cells []*recording.Recording, experiments ..
 }
 
 // chosenFor returns the trials that have a run.
-func chosenFor(trials []cell.Trial, runs []*recording.Recording) (chosen []cell.Trial) {
+func chosenFor(trials []trial.Trial, runs []*recording.Recording) (chosen []trial.Trial) {
 	for _, t := range trials {
 		for _, r := range runs {
 			if r.Cell.Name() == t.Name() {

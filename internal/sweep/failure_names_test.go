@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
+	"github.com/fencepostmq/fencepost/internal/cell"
 )
 
 // The saved service has lost the invoice of o-01. Here it writes that order to a topic which has o-02 in every run.

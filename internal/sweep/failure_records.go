@@ -4,11 +4,12 @@ import (
 	"context"
 	"slices"
 
+	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
 )
@@ -21,7 +22,7 @@ const maxFailedSinks = 10
 
 // failFailureRecords plays a cell again in which a failure record has left a loss undecided. This time the first write to each new sink fails, too.
 // It returns the new result if the unit is then lost.
-func (s *scheduler) failFailureRecords(ctx context.Context, b *baseline.Baseline, t cell.Trial, first result.CellResult, rec *recording.Recording) result.CellResult {
+func (s *scheduler) failFailureRecords(ctx context.Context, b *baseline.Baseline, t trial.Trial, first result.CellResult, rec *recording.Recording) result.CellResult {
 	if first.Breaks || !slices.ContainsFunc(first.Problems, func(p judge.Problem) bool { return p.MayBeOnlyLogged }) || ctx.Err() != nil {
 		return first
 	}

@@ -9,9 +9,9 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/guard/confine"
 	"github.com/fencepostmq/fencepost/internal/sweep/guard/otherserver"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 	"github.com/fencepostmq/fencepost/internal/sweep/play/runner"
 	"github.com/fencepostmq/fencepost/internal/sweep/play/stage"
@@ -70,7 +70,7 @@ func StartOnce(ctx context.Context, o Options, warn func(string)) (*Start, error
 		script := play.FirstStart(func() {
 			start.NewPorts = lists.Filter(process.ListeningPorts(), func(port uint16) bool { return !slices.Contains(before, port) })
 		})
-		once := runner.Run{At: at, Script: script, Trial: cell.Trial{Purpose: cell.Learn}}
+		once := runner.Run{At: at, Script: script, Trial: trial.Trial{Purpose: trial.Learn}}
 		r, err = s.runner.Play(run, once)
 		if run.Err() == nil && s.tuning.Retreat() != "" { // a JVM has failed, perhaps because of our options
 			once.At.Tuning = nil

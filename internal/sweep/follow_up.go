@@ -5,25 +5,25 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/faults"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
 )
 
 // This file chooses the cells that run only if another cell calls for them, see Fault.Follows.
 
 // postpones reports whether a trial waits until another cell calls for it.
-func (s Selection) postpones(t cell.Trial) bool {
+func (s Selection) postpones(t trial.Trial) bool {
 	return faults.Of(t.Cell).Follows != nil && !s.requests(t.Cell, t.Fault)
 }
 
 // followUps returns the postponed trials that some cells call for. They belong to the shard of those cells.
-func (o *Options) followUps(b *baseline.Baseline, cells []*result.CellResult) (due []cell.Trial) {
+func (o *Options) followUps(b *baseline.Baseline, cells []*result.CellResult) (due []trial.Trial) {
 	all, _ := o.allTrials(b)
 	for _, t := range all {
 		if !slices.ContainsFunc(cells, func(c *result.CellResult) bool { return callsFor(c, t) }) {
 			continue
 		}
-		isSibling := func(d cell.Trial) bool { return d.Fault == t.Fault && d.API == t.API && d.Process == t.Process }
+		isSibling := func(d trial.Trial) bool { return d.Fault == t.Fault && d.API == t.API && d.Process == t.Process }
 		if slices.ContainsFunc(due, isSibling) {
 			continue // a process gets such a fault once at each dependency
 		}
@@ -35,7 +35,7 @@ func (o *Options) followUps(b *baseline.Baseline, cells []*result.CellResult) (d
 }
 
 // callsFor reports whether a cell calls for a trial. At a dependency, both must hit the same call. c is nil if the cell has not run.
-func callsFor(c *result.CellResult, t cell.Trial) bool {
+func callsFor(c *result.CellResult, t trial.Trial) bool {
 	if c == nil || !c.CallsFor(t.Fault) {
 		return false
 	}

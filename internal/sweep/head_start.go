@@ -9,8 +9,8 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/play/runner"
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
 )
@@ -34,7 +34,7 @@ type headStart struct {
 // An earlyRun is the first run of a cell, or the second one of the first suspect.
 type earlyRun struct {
 	*runner.Pending
-	trial cell.Trial
+	trial trial.Trial
 }
 
 // newHeadStart ends the last one. The new one outlives the runs without faults.
@@ -77,7 +77,7 @@ func (h *headStart) beginCells(guess *baseline.Baseline) {
 		return // the final plan has the error, too
 	}
 	// How long a cell with a shorter input waits depends on the results of other cells, see tryShorter.
-	trials = lists.Filter(trials, func(t cell.Trial) bool { return t.InputEnd == 0 })
+	trials = lists.Filter(trials, func(t trial.Trial) bool { return t.InputEnd == 0 })
 	h.cells = h.session.newScheduler(h.ctx, guess, room, gap)
 	ctx, stop := context.WithCancel(h.ctx)
 	var starting sync.WaitGroup
@@ -90,20 +90,20 @@ func (h *headStart) beginCells(guess *baseline.Baseline) {
 			t := trials[i]
 			h.begin(t)
 			if h.cells.isFirstSuspect(t) { // see secondRun
-				t.Purpose = cell.Confirm
+				t.Purpose = trial.Confirm
 				h.begin(t)
 			}
 		}
 	})
 }
 
-func (h *headStart) begin(t cell.Trial) {
+func (h *headStart) begin(t trial.Trial) {
 	run := runner.Go(func() (*recording.Recording, error) { return h.cells.record(h.ctx, h.cells.at.Baseline, t) })
 	h.runs = append(h.runs, &earlyRun{run, t})
 }
 
 // takeOver gives the runs to a scheduler. It abandons them all, unless they fit the final baseline and its trials.
-func (h *headStart) takeOver(cells *scheduler, trials []cell.Trial) {
+func (h *headStart) takeOver(cells *scheduler, trials []trial.Trial) {
 	if h == nil || h.cells == nil {
 		return
 	}
@@ -118,12 +118,12 @@ func (h *headStart) takeOver(cells *scheduler, trials []cell.Trial) {
 	context.AfterFunc(cells.ctx, h.stop)
 }
 
-func (r *earlyRun) isSecond() bool { return r.trial.Purpose == cell.Confirm }
+func (r *earlyRun) isSecond() bool { return r.trial.Purpose == trial.Confirm }
 
-func (r *earlyRun) isOf(t cell.Trial) bool { return reflect.DeepEqual(r.trial, t) }
+func (r *earlyRun) isOf(t trial.Trial) bool { return reflect.DeepEqual(r.trial, t) }
 
 // find returns the early run of a trial, or nil. If it takes the run, no later call finds it.
-func (h *headStart) find(t cell.Trial, takes bool) *earlyRun {
+func (h *headStart) find(t trial.Trial, takes bool) *earlyRun {
 	if h == nil {
 		return nil
 	}

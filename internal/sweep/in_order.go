@@ -7,8 +7,8 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/faults"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
 )
 
@@ -16,7 +16,7 @@ import (
 
 // tryInOrder plays a trial again with each input file whole before the next. It returns the first result if the program fails with that order
 // even without faults.
-func (s *scheduler) tryInOrder(ctx context.Context, t cell.Trial, first result.CellResult, rec *recording.Recording) result.CellResult {
+func (s *scheduler) tryInOrder(ctx context.Context, t trial.Trial, first result.CellResult, rec *recording.Recording) result.CellResult {
 	b, err := s.inOrder().Wait()
 	if err != nil {
 		return first
@@ -36,7 +36,7 @@ func (s *scheduler) tryInOrder(ctx context.Context, t cell.Trial, first result.C
 		t = t.For(record)
 	case t.Kind == "":
 		trials, _ := faults.Plan(&b.Profile)
-		i := slices.IndexFunc(trials, func(other cell.Trial) bool { return other.Name() == t.Name() })
+		i := slices.IndexFunc(trials, func(other trial.Trial) bool { return other.Name() == t.Name() })
 		if i < 0 {
 			return first
 		}

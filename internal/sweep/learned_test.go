@@ -12,10 +12,10 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency/postgres"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trace"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 )
 
 // This file checks what a sweep learns from saved runs without faults.
@@ -77,7 +77,7 @@ func TestProfileOfWorker(t *testing.T) {
 	if !strings.Contains(calls, "INSERT INTO ledger") || strings.Contains(calls, "INSERT INTO orders") || strings.Contains(calls, "OffsetCommit") {
 		t.Errorf("want only the calls of the worker, got:\n%s", calls)
 	}
-	worker := request.Processes[slices.IndexFunc(request.Processes, func(p cell.ProcessProfile) bool { return p.Name == "worker" })]
+	worker := request.Processes[slices.IndexFunc(request.Processes, func(p trial.ProcessProfile) bool { return p.Name == "worker" })]
 	if len(request.Openers) != 1 || request.Openers[worker.Instance] == nil {
 		t.Errorf("got the first requests %v, want one for the worker", request.Openers)
 	}
@@ -237,7 +237,7 @@ func TestWritesOfBothRuns(t *testing.T) {
 
 func TestExpiringTable(t *testing.T) {
 	deletesOldMarks := func(_ *spec.Spec, r *recording.Recording) {
-		r.Writes = append(r.Writes, cell.Point{Call: dependency.Point{SQL: postgres.Dialect.Read("DELETE FROM inbox WHERE seen < $1").SQL}})
+		r.Writes = append(r.Writes, trial.Point{Call: dependency.Point{SQL: postgres.Dialect.Read("DELETE FROM inbox WHERE seen < $1").SQL}})
 	}
 	program, runs := (&recordedSweep{design: "sql-inbox", bug: "swallows-errors", schema: billing}).load(t)
 	deletesOldMarks(program, runs[0])
@@ -249,7 +249,7 @@ func TestExpiringTable(t *testing.T) {
 // A run in which the second request of a pair comes first is no right state for a cell that has sent its requests in turn.
 func TestStatesOfPair(t *testing.T) {
 	b, cells := recordedSweep{design: "api-locks", bug: "checks-then-takes", requests: ofItems, schema: "api.sql"}.learn(t)
-	isOfPair := func(e *baseline.Expected) bool { return e.Pair != cell.Pair{} }
+	isOfPair := func(e *baseline.Expected) bool { return e.Pair != trial.Pair{} }
 	asPair, inTurn := b.App.Known(cells[0].Requests.Exchanges), b.App.Known(b.App.Usual.Requests.Exchanges)
 	if !slices.ContainsFunc(asPair, isOfPair) || slices.ContainsFunc(inTurn, isOfPair) || len(inTurn) == 0 {
 		t.Errorf("%d states are right for the pair, and %d without it", len(asPair), len(inTurn))

@@ -6,11 +6,12 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/ended"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/faults"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
@@ -18,7 +19,7 @@ import (
 // This file is the second step of a sweep. It chooses the cells from the baseline and the flags.
 
 // allTrials returns all trials that a program has, and what does not apply to it.
-func (o *Options) allTrials(b *baseline.Baseline) ([]cell.Trial, []cell.Untried) {
+func (o *Options) allTrials(b *baseline.Baseline) ([]trial.Trial, []trial.Untried) {
 	if b.Program.KeepsRunning() {
 		all, left := faults.Plan(&b.Profile)
 		faults.MarkQuick(all)
@@ -48,11 +49,11 @@ func (o *Options) cellNames(b *baseline.Baseline) (names []string) {
 const sweepAgain = "if a fix has removed the cell, sweep again without --only"
 
 // plan returns the trials to run, and what is left out. Only a shard may have no trial.
-func (o *Options) plan(b *baseline.Baseline) (chosen []cell.Trial, left []cell.Untried, err error) {
+func (o *Options) plan(b *baseline.Baseline) (chosen []trial.Trial, left []trial.Untried, err error) {
 	profile, w := &b.Profile, b.Profile.Workload
 	all, left := o.allTrials(b)
-	possible := cell.EndedTrials(ended.PossibleCells(w.Brokers, w.Upstream))
-	includes, includesService := func(t cell.Trial) bool { return o.includesTrial(b, t) }, func(t cell.Trial) bool { return o.includesService(profile, t) }
+	possible := trial.EndedTrials(ended.PossibleCells(w.Brokers, w.Upstream))
+	includes, includesService := func(t trial.Trial) bool { return o.includesTrial(b, t) }, func(t trial.Trial) bool { return o.includesService(profile, t) }
 	if b.Program.KeepsRunning() {
 		possible = faults.PossibleServiceTrials(w.Brokers, w.Upstream)
 	}
@@ -91,7 +92,7 @@ func (o *Options) plan(b *baseline.Baseline) (chosen []cell.Trial, left []cell.U
 }
 
 // planCells is plan with --quick.
-func (o *Options) planCells(b *baseline.Baseline, r *result.Result) ([]cell.Trial, []cell.Untried, error) {
+func (o *Options) planCells(b *baseline.Baseline, r *result.Result) ([]trial.Trial, []trial.Untried, error) {
 	trials, left, err := o.plan(b)
 	if err != nil || !o.Quick {
 		return trials, left, err
@@ -100,20 +101,20 @@ func (o *Options) planCells(b *baseline.Baseline, r *result.Result) ([]cell.Tria
 }
 
 // keepQuick returns the trials that --quick runs, and adds the others to what is left out.
-func (o *Options) keepQuick(trials []cell.Trial, left []cell.Untried, r *result.Result) ([]cell.Trial, []cell.Untried, error) {
-	quick := slices.DeleteFunc(slices.Clone(trials), func(t cell.Trial) bool { return !o.hasTimeFor(t) })
+func (o *Options) keepQuick(trials []trial.Trial, left []trial.Untried, r *result.Result) ([]trial.Trial, []trial.Untried, error) {
+	quick := slices.DeleteFunc(slices.Clone(trials), func(t trial.Trial) bool { return !o.hasTimeFor(t) })
 	r.Quick, r.LeftOutByQuick = true, len(trials)-len(quick)
 	if len(quick) == 0 && o.Shard.Count == 0 {
 		return nil, nil, errors.New("no cell to run: --quick has none of the cells that --only selects; leave one of the two out")
 	}
 	if r.LeftOutByQuick > 0 {
-		left = append(left, cell.Deselected(r.LeftOutByQuick, "--quick"))
+		left = append(left, trial.Deselected(r.LeftOutByQuick, "--quick"))
 	}
 	return quick, left, nil
 }
 
 // expectsKills reports whether the user holds a program to its promise when it is killed in a cell.
-func (o *Options) expectsKills(profile *cell.Profile, c cell.Cell) bool {
+func (o *Options) expectsKills(profile *trial.Profile, c cell.Cell) bool {
 	covers := func(pattern string) bool { return faults.MatchesKill(profile, c, pattern) }
 	return !slices.ContainsFunc(o.Skip, covers) && !slices.ContainsFunc(o.Allow, func(a ended.Allowance) bool { return covers(a.Pattern) })
 }

@@ -6,14 +6,15 @@ import (
 	"testing"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/ended"
 	"github.com/fencepostmq/fencepost/internal/fault"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
 	"github.com/fencepostmq/fencepost/internal/sweep/faults"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trace"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/program/process"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
@@ -25,7 +26,7 @@ func names(cells []cell.Cell) (all []string) {
 	return all
 }
 
-func cellsOf(trials []cell.Trial) (cells []cell.Cell) {
+func cellsOf(trials []trial.Trial) (cells []cell.Cell) {
 	for _, t := range trials {
 		cells = append(cells, t.Cell)
 	}
@@ -43,7 +44,7 @@ func TestCells(t *testing.T) {
 			t.Errorf("%d names for %d cells", len(unique), len(cells))
 		}
 	}
-	w := cell.Workload{Produces: 3, Inits: 1, HandledProduces: 3, HandledInits: 1, Commits: 3, TxnEnds: 3, Brokers: 3}
+	w := ended.Workload{Produces: 3, Inits: 1, HandledProduces: 3, HandledInits: 1, Commits: 3, TxnEnds: 3, Brokers: 3}
 	if slices.ContainsFunc(ended.StrictCells(w, ended.Lengths{Delay: time.Second}), ended.IsLenient) || slices.ContainsFunc(append(ended.LenientCells(w, ended.Lengths{}), ended.LateCommitCells(w, time.Second)...), func(c cell.Cell) bool { return !ended.IsLenient(c) }) {
 		t.Error("isLenient does not tell the two kinds of cells apart")
 	}
@@ -67,7 +68,7 @@ func TestCellsOnRequest(t *testing.T) {
 		"input/*/disturb": {"input/before/disturb/first"}, "aborted": {"input/before/aborted/first"},
 	} {
 		s := Selection{Only: []string{only}}
-		includes := func(t cell.Trial) bool { return s.includesService(&cell.Profile{}, t) }
+		includes := func(t trial.Trial) bool { return s.includesService(&trial.Profile{}, t) }
 		if got := names(cellsOf(s.choose(faults.PossibleServiceTrials(0, false), faults.PossibleServiceTrials(0, false), includes))); !slices.Equal(got, want) {
 			t.Errorf("%s: got %v, want %v", only, got, want)
 		}
@@ -79,14 +80,14 @@ func TestShards(t *testing.T) {
 	var got []string
 	for i := 1; i <= 3; i++ {
 		s, n := Selection{Shard: Shard{i, 3}}, 1+i
-		plan := cell.EndedTrials(ended.StrictCells(cell.Workload{Produces: n, HandledProduces: n}, ended.Lengths{Delay: time.Second}))
-		cells := cellsOf(s.choose(plan, cell.EndedTrials(ended.PossibleCells(0, false)), func(t cell.Trial) bool { return s.Includes(t.Cell) }))
+		plan := trial.EndedTrials(ended.StrictCells(ended.Workload{Produces: n, HandledProduces: n}, ended.Lengths{Delay: time.Second}))
+		cells := cellsOf(s.choose(plan, trial.EndedTrials(ended.PossibleCells(0, false)), func(t trial.Trial) bool { return s.Includes(t.Cell) }))
 		if len(cells) < 8 {
 			t.Errorf("shard %d has only %d cells", i, len(cells))
 		}
 		got = append(got, names(cells)...)
 	}
-	for _, name := range names(ended.StrictCells(cell.Workload{Produces: 2, HandledProduces: 2}, ended.Lengths{Delay: time.Second})) {
+	for _, name := range names(ended.StrictCells(ended.Workload{Produces: 2, HandledProduces: 2}, ended.Lengths{Delay: time.Second})) {
 		if !slices.Contains(got, name) {
 			t.Errorf("no shard has %s", name)
 		}
@@ -109,7 +110,7 @@ func TestParallelism(t *testing.T) {
 		{"an application of two JVMs", baseline.Baseline{Program: spec.Application, App: &baseline.Application{}, Cost: process.Usage{CPU: 4 * time.Second}, Length: 9 * time.Second}, 0, 4},
 		{"a program that computes", baseline.Baseline{Cost: process.Usage{CPU: 20 * time.Second}, Length: 10 * time.Second}, 0, 2},
 		{"little memory", baseline.Baseline{Cost: process.Usage{Memory: 900 * mib}}, 1000 * mib, 1},
-		{"a real cluster", baseline.Baseline{Cost: process.Usage{Memory: mib}, Profile: cell.Profile{Workload: cell.Workload{Upstream: true}}}, 0, maxParallelUpstream},
+		{"a real cluster", baseline.Baseline{Cost: process.Usage{Memory: mib}, Profile: trial.Profile{Workload: ended.Workload{Upstream: true}}}, 0, maxParallelUpstream},
 		{"an unknown cost", baseline.Baseline{}, 0, 2},
 	} {
 		c.b.Spec = &spec.Spec{Members: []spec.Member{{Name: "api"}, {Name: "worker"}}}
@@ -121,24 +122,24 @@ func TestParallelism(t *testing.T) {
 
 // TestGentleCells has sweeps that must not get the cells with a second instance, bad input and so on.
 func TestGentleCells(t *testing.T) {
-	usual := cell.Profile{Workload: cell.Workload{Produces: 3, Commits: 3}, Inputs: []string{"orders"}, Group: cell.DynamicGroup, Records: faults.EnoughRecords, Partitions: 2, HasWords: true}
+	usual := trial.Profile{Workload: ended.Workload{Produces: 3, Commits: 3}, Inputs: []string{"orders"}, Group: trial.DynamicGroup, Records: faults.EnoughRecords, Partitions: 2, HasWords: true}
 	const all = "partition-error pause handover join overtaken ahead alone tombstone garbage gaps mid-poll"
 	for name, c := range map[string]struct {
-		change    func(*cell.Profile)
+		change    func(*trial.Profile)
 		selection Selection
 		want      string
 	}{
-		"a member of a group":       {func(*cell.Profile) {}, Selection{}, all},
-		"kills are skipped":         {func(*cell.Profile) {}, Selection{Skip: []string{"kill"}}, ""},
-		"a real cluster":            {func(profile *cell.Profile) { profile.Upstream = true }, Selection{Only: []string{"*", "gaps"}}, "gaps"},
-		"one instance":              {func(profile *cell.Profile) { profile.Instances = 1 }, Selection{}, "partition-error overtaken ahead alone tombstone garbage gaps mid-poll"},
-		"a static member":           {func(profile *cell.Profile) { profile.Group = cell.StaticGroup }, Selection{}, "partition-error overtaken ahead alone tombstone garbage gaps mid-poll"},
-		"no commits":                {func(profile *cell.Profile) { profile.Commits = 0 }, Selection{Only: []string{"handover", "join"}}, "handover"},
-		"two static members":        {func(profile *cell.Profile) { profile.Group, profile.Instances = cell.StaticGroup, 2 }, Selection{}, strings.Replace(all, "join", "join side-by-side", 1)},
-		"no group":                  {func(profile *cell.Profile) { profile.Group, profile.Commits = cell.NoGroup, 0 }, Selection{}, "partition-error tombstone garbage gaps mid-poll"},
-		"an aggregate":              {func(profile *cell.Profile) { profile.HasTotals, profile.HasWords = true, false }, Selection{}, "partition-error pause handover join overtaken mid-poll"},
-		"one partition":             {func(profile *cell.Profile) { profile.Partitions = 1 }, Selection{}, "pause overtaken ahead alone tombstone garbage gaps mid-poll"},
-		"a member of a share group": {func(profile *cell.Profile) { profile.Commits, profile.Acknowledges = 0, 3 }, Selection{}, "pause overtaken tombstone garbage gaps mid-poll"},
+		"a member of a group":       {func(*trial.Profile) {}, Selection{}, all},
+		"kills are skipped":         {func(*trial.Profile) {}, Selection{Skip: []string{"kill"}}, ""},
+		"a real cluster":            {func(profile *trial.Profile) { profile.Upstream = true }, Selection{Only: []string{"*", "gaps"}}, "gaps"},
+		"one instance":              {func(profile *trial.Profile) { profile.Instances = 1 }, Selection{}, "partition-error overtaken ahead alone tombstone garbage gaps mid-poll"},
+		"a static member":           {func(profile *trial.Profile) { profile.Group = trial.StaticGroup }, Selection{}, "partition-error overtaken ahead alone tombstone garbage gaps mid-poll"},
+		"no commits":                {func(profile *trial.Profile) { profile.Commits = 0 }, Selection{Only: []string{"handover", "join"}}, "handover"},
+		"two static members":        {func(profile *trial.Profile) { profile.Group, profile.Instances = trial.StaticGroup, 2 }, Selection{}, strings.Replace(all, "join", "join side-by-side", 1)},
+		"no group":                  {func(profile *trial.Profile) { profile.Group, profile.Commits = trial.NoGroup, 0 }, Selection{}, "partition-error tombstone garbage gaps mid-poll"},
+		"an aggregate":              {func(profile *trial.Profile) { profile.HasTotals, profile.HasWords = true, false }, Selection{}, "partition-error pause handover join overtaken mid-poll"},
+		"one partition":             {func(profile *trial.Profile) { profile.Partitions = 1 }, Selection{}, "pause overtaken ahead alone tombstone garbage gaps mid-poll"},
+		"a member of a share group": {func(profile *trial.Profile) { profile.Commits, profile.Acknowledges = 0, 3 }, Selection{}, "pause overtaken tombstone garbage gaps mid-poll"},
 	} {
 		profile := usual
 		c.change(&profile)
@@ -160,15 +161,15 @@ func TestGentleCells(t *testing.T) {
 
 func TestHiddenCalls(t *testing.T) {
 	const why = "compression hides the calls: turn it off"
-	want := cell.Untried{What: "faults at DB", Why: why}
-	for name, profile := range map[string]cell.Profile{
-		"a service":              {Workload: cell.Workload{Commits: 1}, Records: 1, Calls: []cell.Calls{{Dependency: "DB", Obstacle: why}}},
-		"one call that is plain": {Records: 1, Calls: []cell.Calls{{Dependency: "DB", Obstacle: why, Points: []dependency.Point{{Shape: "find"}}}}},
-		"an application":         {Requests: []cell.RequestProfile{{}}, Calls: []cell.Calls{{Dependency: "DB", Obstacle: why}}},
+	want := trial.Untried{What: "faults at DB", Why: why}
+	for name, profile := range map[string]trial.Profile{
+		"a service":              {Workload: ended.Workload{Commits: 1}, Records: 1, Calls: []trial.Calls{{Dependency: "DB", Obstacle: why}}},
+		"one call that is plain": {Records: 1, Calls: []trial.Calls{{Dependency: "DB", Obstacle: why, Points: []dependency.Point{{Shape: "find"}}}}},
+		"an application":         {Requests: []trial.RequestProfile{{}}, Calls: []trial.Calls{{Dependency: "DB", Obstacle: why}}},
 	} {
 		b := &baseline.Baseline{Spec: &spec.Spec{}, Program: spec.Service, Profile: profile}
 		_, left := new(Options).allTrials(b)
-		if got := slices.DeleteFunc(left, func(u cell.Untried) bool { return u.What != want.What }); !slices.Equal(got, []cell.Untried{want}) {
+		if got := slices.DeleteFunc(left, func(u trial.Untried) bool { return u.What != want.What }); !slices.Equal(got, []trial.Untried{want}) {
 			t.Errorf("%s: not tried are %v, want %v", name, got, want)
 		}
 		o := Options{Selection: Selection{Only: []string{"DB/after/kill/*"}}}
@@ -179,16 +180,16 @@ func TestHiddenCalls(t *testing.T) {
 }
 
 func TestKillCoversItsProcess(t *testing.T) {
-	produce := &cell.Point{Requests: "produce"}
-	route := func(name string) cell.RequestProfile {
-		return cell.RequestProfile{Label: name, Route: name, Processes: []cell.ProcessProfile{
+	produce := &trial.Point{Requests: "produce"}
+	route := func(name string) trial.RequestProfile {
+		return trial.RequestProfile{Label: name, Route: name, Processes: []trial.ProcessProfile{
 			{Name: "api", Instance: 1, Outputs: []string{"orders"}},
-			{Name: "worker", Instance: 3, Inputs: []string{"orders"}, Commits: 1, Group: cell.DynamicGroup, FirstWork: produce},
+			{Name: "worker", Instance: 3, Inputs: []string{"orders"}, Commits: 1, Group: trial.DynamicGroup, FirstWork: produce},
 		}}
 	}
-	profile := &cell.Profile{Requests: []cell.RequestProfile{route("POST-orders"), route("POST-refunds")}}
+	profile := &trial.Profile{Requests: []trial.RequestProfile{route("POST-orders"), route("POST-refunds")}}
 	all, _ := faults.Plan(profile)
-	pause := all[slices.IndexFunc(all, func(t cell.Trial) bool { return t.Name() == "worker:fetch/after/pause/POST-orders" })]
+	pause := all[slices.IndexFunc(all, func(t trial.Trial) bool { return t.Name() == "worker:fetch/after/pause/POST-orders" })]
 	for pattern, want := range map[string]bool{"kill": true, "worker:offset_commit/before/kill": true, "api:kill": false, "POST-refunds": false, "cut": false} {
 		if got := faults.MatchesKill(profile, pause.Cell, pattern); got != want {
 			t.Errorf("%s covers the pause: %v, want %v", pattern, got, want)
@@ -200,7 +201,7 @@ func TestFirstWorkAfterHandler(t *testing.T) {
 	insert := trace.Act{Event: trace.Event{Instance: 1, Dependency: "DB", Text: "INSERT INTO audit"}}
 	send := trace.Act{Event: trace.Event{Instance: 1}, Topic: "events"}
 	point := func(nth int) dependency.Point { return dependency.Point{Text: insert.Text, Writes: true, Nth: nth} }
-	r := cell.RequestProfile{Calls: []cell.Calls{{Dependency: "DB", Points: []dependency.Point{point(1), point(2)}}}}
+	r := trial.RequestProfile{Calls: []trial.Calls{{Dependency: "DB", Points: []dependency.Point{point(1), point(2)}}}}
 	acts := []trace.Act{insert, send, insert, send}
 	if got := r.FirstWrite(acts, "run", func(i int) bool { return i >= 2 }); got.Call.Nth != 2 {
 		t.Errorf("the consumer's insert is %+v", got)

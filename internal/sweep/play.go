@@ -6,8 +6,9 @@ import (
 	"sync"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/play/runner"
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
 	"github.com/fencepostmq/fencepost/internal/text"
@@ -34,7 +35,7 @@ func (s *session) advise(f *forecast, left time.Duration) {
 }
 
 // playCells runs the trials, and those that they call for. It adds their results in their order, and returns them all.
-func (s *session) playCells(b *baseline.Baseline, trials []cell.Trial, earlier *result.Result, r *result.Result) []cell.Trial {
+func (s *session) playCells(b *baseline.Baseline, trials []trial.Trial, earlier *result.Result, r *result.Result) []trial.Trial {
 	o := &s.options
 	parallel, gap, forecast := s.prepareCells(b, len(trials))
 	r.Planned, r.Parallel = len(trials), min(parallel, len(trials)*max(1, o.Repeat))
@@ -86,12 +87,12 @@ func (s *session) playCells(b *baseline.Baseline, trials []cell.Trial, earlier *
 }
 
 // runAgain runs the trials with some indexes once more, and adds those runs to their cells.
-func (s *session) runAgain(cells *scheduler, indexes []int, trials []cell.Trial, r *result.Result) {
+func (s *session) runAgain(cells *scheduler, indexes []int, trials []trial.Trial, r *result.Result) {
 	if len(indexes) == 0 {
 		return
 	}
 	s.notice("running " + text.Plural(len(indexes), "cell") + " again, before a bug is called gone or new")
-	var again []cell.Trial
+	var again []trial.Trial
 	for _, i := range indexes {
 		again = append(again, trials[i])
 	}

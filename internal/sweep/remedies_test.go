@@ -12,9 +12,9 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/flagtable"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
 )
 
@@ -60,7 +60,7 @@ func isSet(p spec.Program, name string) bool {
 // TestNoWriteToHold has a program that writes only when a window closes.
 func TestNoWriteToHold(t *testing.T) {
 	for dependency, want := range map[string]string{"DB": "", spec.RegistryVariable: "--dependency"} {
-		profile := cell.Profile{Calls: []cell.Calls{{Dependency: dependency}}}
+		profile := trial.Profile{Calls: []trial.Calls{{Dependency: dependency}}}
 		if got := profile.WhyNoHold("a slow write")[0]; got.Flag != want || strings.Contains(got.Why, "no proxy") != (want != "") {
 			t.Errorf("with %s: %+v, want the flag %q", dependency, got, want)
 		}

@@ -6,11 +6,13 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/fencepostmq/fencepost/internal/cell"
+	"github.com/fencepostmq/fencepost/internal/ended"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
 	"github.com/fencepostmq/fencepost/internal/sweep/faults"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/program/httpfile"
 )
 
@@ -68,8 +70,8 @@ func checkPlanRepeats(t *testing.T, b *baseline.Baseline, want ...string) {
 }
 
 func TestRepeatOfProgramThatEnds(t *testing.T) {
-	workload := cell.Workload{Produces: 3, Inits: 3, HandledProduces: 3, HandledInits: 3, Commits: 3, TxnEnds: 3, Brokers: 3}
-	profile := cell.Profile{Workload: workload, Outputs: []string{"orders"}, SentTogether: map[string]int32{"orders": 1}}
+	workload := ended.Workload{Produces: 3, Inits: 3, HandledProduces: 3, HandledInits: 3, Commits: 3, TxnEnds: 3, Brokers: 3}
+	profile := trial.Profile{Workload: workload, Outputs: []string{"orders"}, SentTogether: map[string]int32{"orders": 1}}
 	checkPlanRepeats(t, &baseline.Baseline{Spec: &spec.Spec{}, Program: spec.Ends, Profile: profile}, "produce/after/disconnect/each", "produce/before/one-partition/first",
 		"produce/after/long-outage/second", "produce/before/one-partition-fatal/first")
 }
@@ -85,13 +87,13 @@ func TestRepeatOfService(t *testing.T) {
 			for n := range c.reads + 1 {
 				points = append(points, dependency.Point{Shape: fmt.Sprint("call ", n), Writes: n == c.reads})
 			}
-			refund := cell.Step{Point: dependency.Point{Shape: "refund", Writes: true}, Dependency: "REFUNDS", Number: c.reads + 1}
-			profile := cell.Profile{
-				Workload: cell.Workload{Produces: 3, Commits: 3, TxnEnds: 3, Brokers: 3, Upstream: c.upstream}, TxnCommits: 3,
-				Inputs: []string{"orders"}, Outputs: []string{"invoices", "audit.v1"}, Group: cell.DynamicGroup, Records: 9, Partitions: 2,
+			refund := trial.Step{Point: dependency.Point{Shape: "refund", Writes: true}, Dependency: "REFUNDS", Number: c.reads + 1}
+			profile := trial.Profile{
+				Workload: ended.Workload{Produces: 3, Commits: 3, TxnEnds: 3, Brokers: 3, Upstream: c.upstream}, TxnCommits: 3,
+				Inputs: []string{"orders"}, Outputs: []string{"invoices", "audit.v1"}, Group: trial.DynamicGroup, Records: 9, Partitions: 2,
 				HasWords: true, Disturbs: true, Instances: 2, IsOrdered: true, Responses: []string{"API", "REFUNDS"},
-				Calls: []cell.Calls{{Dependency: "API", Kind: dependency.HTTP, Points: points}, {Dependency: "REFUNDS", Kind: dependency.HTTP}},
-				Kinds: []cell.Kind{{Name: "orders-1"}, {Name: "orders-9", Record: 8, Steps: []cell.Step{refund, cell.ProduceStep("audit.v1", dependency.AnyInstance)}}},
+				Calls: []trial.Calls{{Dependency: "API", Kind: dependency.HTTP, Points: points}, {Dependency: "REFUNDS", Kind: dependency.HTTP}},
+				Kinds: []trial.Kind{{Name: "orders-1"}, {Name: "orders-9", Record: 8, Steps: []trial.Step{refund, trial.ProduceStep("audit.v1", dependency.AnyInstance)}}},
 			}
 			program := spec.Program{Dependencies: []string{"API=stub", "REFUNDS=stub"}}
 			b := &baseline.Baseline{Spec: &spec.Spec{Program: program, Input: &spec.Input{}}, Program: spec.Service, Profile: profile}
@@ -105,15 +107,15 @@ func TestRepeatOfService(t *testing.T) {
 func TestRepeatOfApplication(t *testing.T) {
 	for _, method := range httpfile.Methods {
 		t.Run(method, func(t *testing.T) {
-			request := cell.RequestProfile{
+			request := trial.RequestProfile{
 				Label: method + " /files", Route: method + "-files",
-				Processes: []cell.ProcessProfile{{Name: "api", Instance: 1, Outputs: []string{"files", "audit"}, Produces: 2}},
-				Calls:     []cell.Calls{{Dependency: "DB", Points: []dependency.Point{{Writes: true}}}},
+				Processes: []trial.ProcessProfile{{Name: "api", Instance: 1, Outputs: []string{"files", "audit"}, Produces: 2}},
+				Calls:     []trial.Calls{{Dependency: "DB", Points: []dependency.Point{{Writes: true}}}},
 			}
 			further := request
-			further.Index, further.Route = 1, cell.OperationName(request.Route, 2)
+			further.Index, further.Route = 1, trial.OperationName(request.Route, 2)
 			program := spec.Program{Requests: "files.http", Processes: []string{"api=./api"}, Dependencies: []string{"DB=postgres://localhost/shop"}}
-			b := &baseline.Baseline{Spec: &spec.Spec{Program: program}, Program: spec.Application, Profile: cell.Profile{Requests: []cell.RequestProfile{request, further}}}
+			b := &baseline.Baseline{Spec: &spec.Spec{Program: program}, Program: spec.Application, Profile: trial.Profile{Requests: []trial.RequestProfile{request, further}}}
 			checkPlanRepeats(t, b, "api:DB/after/kill/"+method+"-files.1", "api:produce/before/kill/"+method+"-files@2.audit")
 		})
 	}

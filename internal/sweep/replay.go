@@ -3,11 +3,12 @@ package sweep
 import (
 	"slices"
 
+	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/faults"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
@@ -15,16 +16,16 @@ import (
 // This file chooses the records at whose commit the program is killed, by one run that delivers all input again.
 
 // replayFor returns that run, if the chosen trials have the kill before the first commit, and not only for the first record.
-func (o *Options) replayFor(b *baseline.Baseline, chosen []cell.Trial) []cell.Trial {
+func (o *Options) replayFor(b *baseline.Baseline, chosen []trial.Trial) []trial.Trial {
 	replay, applies := faults.Replay(b)
-	isKill := func(t cell.Trial) bool { return t.Name() == cell.WithoutKind(killBeforeCommit(b, 0).Name()) }
+	isKill := func(t trial.Trial) bool { return t.Name() == cell.WithoutKind(killBeforeCommit(b, 0).Name()) }
 	if !applies || !slices.ContainsFunc(chosen, isKill) || !o.Includes(killBeforeCommit(b, b.Profile.Kinds[0].Record-b.Profile.Kinds[0].MovedBy).Cell) {
 		return nil
 	}
-	return []cell.Trial{replay}
+	return []trial.Trial{replay}
 }
 
-func killBeforeCommit(b *baseline.Baseline, record int) cell.Trial {
+func killBeforeCommit(b *baseline.Baseline, record int) trial.Trial {
 	t := faults.KillAtCommit(cell.Before, b.NameOf(record), record)
 	if len(b.Profile.Processes) > 0 {
 		t.Process = b.Profile.Processes[0].Name
@@ -33,7 +34,7 @@ func killBeforeCommit(b *baseline.Baseline, record int) cell.Trial {
 }
 
 // namedKills returns the kills at the records that a pattern or the earlier report names.
-func (o *Options) namedKills(b *baseline.Baseline) (all []cell.Trial) {
+func (o *Options) namedKills(b *baseline.Baseline) (all []trial.Trial) {
 	var records []int
 	for _, name := range slices.Concat(o.Only, o.needed) {
 		if record, ok := b.RecordNamed(cell.KindIn(name)); ok && record >= b.Spec.Input.Lead && b.Profile.Commits > 0 {
@@ -50,7 +51,7 @@ func (o *Options) namedKills(b *baseline.Baseline) (all []cell.Trial) {
 
 // killsAfter returns a kill for the first record of each kind that the replay has doubled in an output, unless a cell has shown that repeat.
 // If no difference names a record, each kind gets one.
-func (o *Options) killsAfter(b *baseline.Baseline, replay *result.CellResult, cells []*result.CellResult) (due []cell.Trial) {
+func (o *Options) killsAfter(b *baseline.Baseline, replay *result.CellResult, cells []*result.CellResult) (due []trial.Trial) {
 	type repeat struct {
 		kind int
 		sink string
@@ -68,7 +69,7 @@ func (o *Options) killsAfter(b *baseline.Baseline, replay *result.CellResult, ce
 		}
 		hasRun := slices.ContainsFunc(cells, func(c *result.CellResult) bool { return c != nil && c.Name() == t.Name() })
 		hasRun = hasRun || len(b.Probed()) == 1 && record == b.Spec.Input.Lead // as the kill before the first commit
-		if !hasRun && !slices.ContainsFunc(due, func(d cell.Trial) bool { return d.Record == record }) {
+		if !hasRun && !slices.ContainsFunc(due, func(d trial.Trial) bool { return d.Record == record }) {
 			t.MayKill = o.expectsKills(&b.Profile, t.Cell)
 			due = append(due, t)
 		}

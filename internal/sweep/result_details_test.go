@@ -7,10 +7,10 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trace"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
 )
 
@@ -73,7 +73,7 @@ func TestUntested(t *testing.T) {
 		},
 		"a kind without a cell": {
 			relayThatLogs, func(b *baseline.Baseline, _ *recording.Recording) {
-				b.Profile.Kinds = append(b.Profile.Kinds, cell.Kind{Label: "orders type=refund", IsLeftOut: true})
+				b.Profile.Kinds = append(b.Profile.Kinds, trial.Kind{Label: "orders type=refund", IsLeftOut: true})
 			},
 			"orders type=refund got no cell", "",
 		},
@@ -89,8 +89,8 @@ func TestUntested(t *testing.T) {
 
 func TestKindsBeyondLimit(t *testing.T) {
 	b, cells := relayThatLogs.learn(t)
-	b.Profile.Kinds = append(b.Profile.Kinds, cell.Kind{IsLeftOut: true})
-	if r := sweep.ResultOf(b, cells); !slices.ContainsFunc(r.NotTried, func(u cell.Untried) bool { return u.Flag == "--max-kinds 2" }) {
+	b.Profile.Kinds = append(b.Profile.Kinds, trial.Kind{IsLeftOut: true})
+	if r := sweep.ResultOf(b, cells); !slices.ContainsFunc(r.NotTried, func(u trial.Untried) bool { return u.Flag == "--max-kinds 2" }) {
 		t.Errorf("not tried are %+v, want the second kind", r.NotTried)
 	}
 }
@@ -176,7 +176,7 @@ func TestOrderIsNotTried(t *testing.T) {
 		saved.with = func(p *spec.Program) { p.InputKey = key }
 		b, cells := saved.learn(t, func(_ *spec.Spec, r *recording.Recording) { r.Survey.Ordered = true })
 		left := sweep.ResultOf(b, cells).NotTried
-		if i := slices.IndexFunc(left, func(u cell.Untried) bool { return u.What == "order" }); i < 0 || left[i].Flag != want {
+		if i := slices.IndexFunc(left, func(u trial.Untried) bool { return u.What == "order" }); i < 0 || left[i].Flag != want {
 			t.Errorf("with the key %q: got %+v, want the order and the flag %q", key, left, want)
 		}
 	}
@@ -188,7 +188,7 @@ func TestBrokersThatProducerHasNotTried(t *testing.T) {
 		b.Program, b.Profile.Brokers = spec.Ends, brokers
 		r := &result.Result{}
 		r.Conclude(b, nil, nil)
-		if got := slices.ContainsFunc(r.NotTried, func(u cell.Untried) bool { return u.Flag == "--brokers 3" }); got != want {
+		if got := slices.ContainsFunc(r.NotTried, func(u trial.Untried) bool { return u.Flag == "--brokers 3" }); got != want {
 			t.Errorf("with %d brokers, not tried are %+v", brokers, r.NotTried)
 		}
 	}

@@ -4,8 +4,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 )
 
 // This file has saved sweeps of services with a database. The outcomes are those that integration/sweep wants of the same programs.

@@ -11,8 +11,8 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline/plan"
 	"github.com/fencepostmq/fencepost/internal/sweep/faults"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 	"github.com/fencepostmq/fencepost/internal/sweep/play/runner"
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
@@ -38,7 +38,7 @@ type scheduler struct {
 
 	running         sync.WaitGroup
 	controls        *controls
-	hasAwaitedRetry atomic.Bool // in vain, see cell.Trial.AwaitsRetry
+	hasAwaitedRetry atomic.Bool // in vain, see trial.Trial.AwaitsRetry
 
 	hasSuspect atomic.Bool // the first one has begun
 
@@ -59,7 +59,7 @@ func (s *session) newScheduler(ctx context.Context, b *baseline.Baseline, parall
 func (s *scheduler) isStopped() bool { return s.ctx.Err() != nil }
 
 // run returns the result of each trial, or nil for one that has not ended.
-func (s *scheduler) run(trials []cell.Trial) []*result.CellResult {
+func (s *scheduler) run(trials []trial.Trial) []*result.CellResult {
 	s.repeated = make(map[string]bool)
 	results := make([]*result.CellResult, len(trials))
 	for i, done := range s.starts(s.ctx, trials) {
@@ -82,7 +82,7 @@ func (s *scheduler) run(trials []cell.Trial) []*result.CellResult {
 
 // starts yields the index of each trial when it is time to begin it, and a function to call when it is done.
 // It limits the unfinished cells, so that the second run of a cell does not wait behind all other cells.
-func (s *scheduler) starts(ctx context.Context, trials []cell.Trial) iter.Seq2[int, func()] {
+func (s *scheduler) starts(ctx context.Context, trials []trial.Trial) iter.Seq2[int, func()] {
 	var order []int
 	for _, i := range s.startOrder(trials) {
 		order = append(order, slices.Repeat([]int{i}, max(1, s.times))...)
@@ -135,7 +135,7 @@ func (s *scheduler) addLocked(sum **result.CellResult, r result.CellResult) bool
 
 // startOrder returns the indexes of the trials: first the suspects, and then the cells that find the most bugs. Among equals, those come first that wait
 // for a heartbeat or for a leader. To fail fast, they come last.
-func (s *scheduler) startOrder(trials []cell.Trial) []int {
+func (s *scheduler) startOrder(trials []trial.Trial) []int {
 	var suspects, quickAndEarly, quick, early, rest []int
 	for i, t := range trials {
 		isEarly := faults.Of(t.Cell).Slow != s.failFast

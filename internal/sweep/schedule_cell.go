@@ -5,13 +5,14 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline/plan"
 	"github.com/fencepostmq/fencepost/internal/sweep/faults"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 	"github.com/fencepostmq/fencepost/internal/sweep/play/runner"
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
@@ -20,8 +21,8 @@ import (
 // This file decides how often one cell is played.
 
 // secondRun returns a function that plays a trial once more. For the first suspect that run begins at once, so that its bug is confirmed sooner.
-func (s *scheduler) secondRun(ctx context.Context, t cell.Trial) func() result.CellResult {
-	t.Purpose = cell.Confirm
+func (s *scheduler) secondRun(ctx context.Context, t trial.Trial) func() result.CellResult {
+	t.Purpose = trial.Confirm
 	playAgain := func() result.CellResult {
 		r, _ := s.try(ctx, s.at.Baseline, t)
 		return r
@@ -35,7 +36,7 @@ func (s *scheduler) secondRun(ctx context.Context, t cell.Trial) func() result.C
 }
 
 // isFirstSuspect reports true at most once.
-func (s *scheduler) isFirstSuspect(t cell.Trial) bool {
+func (s *scheduler) isFirstSuspect(t trial.Trial) bool {
 	if s.times > 0 {
 		return false // --repeat says how often each cell runs
 	}
@@ -53,7 +54,7 @@ func (s *scheduler) isFirstSuspect(t cell.Trial) bool {
 const maxTries = 3
 
 // runCell plays a trial as often as its result needs.
-func (s *scheduler) runCell(ctx context.Context, t cell.Trial) result.CellResult {
+func (s *scheduler) runCell(ctx context.Context, t trial.Trial) result.CellResult {
 	ctx, stop := context.WithCancel(ctx)
 	defer stop() // ends a second run that is not needed
 	playAgain := s.secondRun(ctx, t)
@@ -68,7 +69,7 @@ func (s *scheduler) runCell(ctx context.Context, t cell.Trial) result.CellResult
 	isWrong := slices.ContainsFunc(r.Problems, func(p judge.Problem) bool {
 		return p.IsBug() || p.Outcome == cell.Stalled || p.Outcome == cell.Hung || p.Outcome == cell.ProgramFailed
 	})
-	t.Purpose = cell.Confirm
+	t.Purpose = trial.Confirm
 	switch {
 	case ctx.Err() != nil:
 	case rec.Aborted && isWrong: // the abort may have done that, see AbortsOrphans
@@ -114,7 +115,7 @@ func (s *scheduler) unclaim(c *result.CellResult) {
 }
 
 // tryInput plays a trial with the input that it names.
-func (s *scheduler) tryInput(ctx context.Context, b *baseline.Baseline, t cell.Trial) (result.CellResult, *recording.Recording) {
+func (s *scheduler) tryInput(ctx context.Context, b *baseline.Baseline, t trial.Trial) (result.CellResult, *recording.Recording) {
 	r, rec := s.playOnce(ctx, b, t)
 	if b.Program == spec.Application && rec.Killed && len(r.Problems) == 0 { // only a run without the kill shows whether the work needs a restart
 		t.MayKill = false
@@ -130,7 +131,7 @@ func (s *scheduler) tryInput(ctx context.Context, b *baseline.Baseline, t cell.T
 
 // tryWithLeases plays a broken cell once more without moving any time, and takes that run if it does not break. The time may have been
 // that of an order which a job then cancels as too old.
-func (s *scheduler) tryWithLeases(ctx context.Context, b *baseline.Baseline, t cell.Trial, r result.CellResult, rec *recording.Recording) (result.CellResult, *recording.Recording) {
+func (s *scheduler) tryWithLeases(ctx context.Context, b *baseline.Baseline, t trial.Trial, r result.CellResult, rec *recording.Recording) (result.CellResult, *recording.Recording) {
 	t.KeepLeases = true
 	other, otherRec := s.playOnce(ctx, b, t)
 	seconds := r.Seconds + other.Seconds
@@ -142,7 +143,7 @@ func (s *scheduler) tryWithLeases(ctx context.Context, b *baseline.Baseline, t c
 }
 
 // record plays a trial, unless the head start has.
-func (s *scheduler) record(ctx context.Context, b *baseline.Baseline, t cell.Trial) (*recording.Recording, error) {
+func (s *scheduler) record(ctx context.Context, b *baseline.Baseline, t trial.Trial) (*recording.Recording, error) {
 	if b == s.at.Baseline {
 		if early := s.head.find(t, true); early != nil {
 			return early.Wait()
@@ -161,13 +162,13 @@ func (s *scheduler) record(ctx context.Context, b *baseline.Baseline, t cell.Tri
 }
 
 // runOf returns a run that does not report what it waits for.
-func (s *scheduler) runOf(b *baseline.Baseline, script *play.Script, t cell.Trial) runner.Run {
+func (s *scheduler) runOf(b *baseline.Baseline, script *play.Script, t trial.Trial) runner.Run {
 	run := runner.Run{At: s.at, Script: script, Trial: t}
 	run.At.Spec, run.At.Baseline, run.At.Waiting = b.Spec, b, nil
 	return run
 }
 
-func (s *scheduler) playOnce(ctx context.Context, b *baseline.Baseline, t cell.Trial) (result.CellResult, *recording.Recording) {
+func (s *scheduler) playOnce(ctx context.Context, b *baseline.Baseline, t trial.Trial) (result.CellResult, *recording.Recording) {
 	rec, err := s.record(ctx, b, t)
 	rec.Refused = b.Spec.Policy.Unusual(rec.Refused) // not sooner, because the cell may have ended before the runs without faults
 	if err != nil {

@@ -6,8 +6,8 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline/shortfall"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 	"github.com/fencepostmq/fencepost/internal/sweep/play/runner"
 )
@@ -16,7 +16,7 @@ import (
 func (s *scheduler) playRequests(ctx context.Context, run runner.Run) (*recording.Recording, error) {
 	b, a := run.At.Baseline, run.At.Baseline.App
 	// This run comes first, because the cell can end as soon as it has a state that is known to be right.
-	without := s.beginPlan(b, cell.Trial{LeftOut: []int{run.Trial.RequestIndex}})
+	without := s.beginPlan(b, trial.Trial{LeftOut: []int{run.Trial.RequestIndex}})
 	r, err := s.runner.Play(ctx, run)
 	if err != nil || r.Ending != recording.Completed {
 		return r, err
@@ -43,7 +43,7 @@ func (s *scheduler) playRequests(ctx context.Context, run runner.Run) (*recordin
 }
 
 // beginPlan queues a run of baseline.Plans, which adds its states to the baseline.
-func (s *scheduler) beginPlan(b *baseline.Baseline, plan cell.Trial) *runner.Pending {
+func (s *scheduler) beginPlan(b *baseline.Baseline, plan trial.Trial) *runner.Pending {
 	run := s.runOf(b, play.PlainRequests, plan)
 	run.Check = func(r *recording.Recording) error {
 		if err := play.FailureOf(b.Spec, r); err != nil {

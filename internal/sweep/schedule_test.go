@@ -7,11 +7,12 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/faults"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 	"github.com/fencepostmq/fencepost/internal/sweep/play/runner"
 	"github.com/fencepostmq/fencepost/internal/sweep/play/stage"
@@ -52,7 +53,7 @@ func TestCellThatCannotRun(t *testing.T) {
 				runs++
 				return nil, c.err
 			}}}
-			r, _ := s.try(ctx, &baseline.Baseline{Spec: &spec.Spec{Members: []spec.Member{{}}}}, cell.Trial{Cell: cell.New("start", cell.Before, faults.FaultBacklog, cell.First, "")})
+			r, _ := s.try(ctx, &baseline.Baseline{Spec: &spec.Spec{Members: []spec.Member{{}}}}, trial.Trial{Cell: cell.New("start", cell.Before, faults.FaultBacklog, cell.First, "")})
 			if err := one.Fatal(); err != nil || r.Outcome != cell.CouldNotRun || runs != c.runs {
 				t.Errorf("got %q and error %v after %d runs, want %q after %d", r.Outcome, err, runs, cell.CouldNotRun, c.runs)
 			}

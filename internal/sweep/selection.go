@@ -8,12 +8,13 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/ended"
 	"github.com/fencepostmq/fencepost/internal/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/faults"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/program/httpfile"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
@@ -48,7 +49,7 @@ func (s Selection) flags() string {
 }
 
 // hasTimeFor reports whether Quick lets a trial run.
-func (s Selection) hasTimeFor(t cell.Trial) bool {
+func (s Selection) hasTimeFor(t trial.Trial) bool {
 	return !s.Quick || t.IsQuick || slices.Contains(s.needed, t.Name())
 }
 
@@ -60,7 +61,7 @@ func (s Selection) requests(c cell.Cell, word string) bool {
 }
 
 // includesTrial reports whether a cell of any program runs, whatever the other cells show.
-func (s Selection) includesTrial(b *baseline.Baseline, t cell.Trial) bool {
+func (s Selection) includesTrial(b *baseline.Baseline, t trial.Trial) bool {
 	if b.Program.KeepsRunning() {
 		return s.includesService(&b.Profile, t)
 	}
@@ -68,13 +69,13 @@ func (s Selection) includesTrial(b *baseline.Baseline, t cell.Trial) bool {
 }
 
 // includesService reports whether a cell of a service runs, whatever the other cells show.
-func (s Selection) includesService(profile *cell.Profile, t cell.Trial) bool {
+func (s Selection) includesService(profile *trial.Profile, t trial.Trial) bool {
 	return s.selectsService(profile, t) && !s.postpones(t)
 }
 
 // selectsService reports whether a cell of a service may run. Later requests than the first have not found more bugs, so their cells run only if
 // a pattern names them.
-func (s Selection) selectsService(profile *cell.Profile, t cell.Trial) bool {
+func (s Selection) selectsService(profile *trial.Profile, t trial.Trial) bool {
 	if t.IsProven {
 		return !slices.ContainsFunc(s.Skip, t.Matches)
 	}
@@ -94,14 +95,14 @@ func (s Selection) selectsService(profile *cell.Profile, t cell.Trial) bool {
 
 // choose returns the chosen trials of a plan. possible has the cells that such a plan may have on any machine. The shard of
 // a cell follows from them, because two machines may count different requests. It does not depend on the record of a kind either.
-func (s Selection) choose(plan, possible []cell.Trial, includes func(cell.Trial) bool) (chosen []cell.Trial) {
-	possible = slices.DeleteFunc(possible, func(t cell.Trial) bool { return !includes(t) })
+func (s Selection) choose(plan, possible []trial.Trial, includes func(trial.Trial) bool) (chosen []trial.Trial) {
+	possible = slices.DeleteFunc(possible, func(t trial.Trial) bool { return !includes(t) })
 	for _, t := range plan {
 		name := t.Name()
 		if t.Request == "" {
 			name = cell.WithoutKind(name)
 		}
-		i := slices.IndexFunc(possible, func(p cell.Trial) bool { return p.Name() == name })
+		i := slices.IndexFunc(possible, func(p trial.Trial) bool { return p.Name() == name })
 		if i < 0 {
 			i = int(crc32.ChecksumIEEE([]byte(name)) % maxShards)
 		}
@@ -113,17 +114,17 @@ func (s Selection) choose(plan, possible []cell.Trial, includes func(cell.Trial)
 }
 
 // unmatched returns the patterns of Only for which a plan has no cell.
-func (s Selection) unmatched(plan []cell.Trial) []string {
+func (s Selection) unmatched(plan []trial.Trial) []string {
 	return lists.Filter(s.Only, func(pattern string) bool {
-		return !slices.ContainsFunc(plan, func(t cell.Trial) bool { return t.Matches(pattern) })
+		return !slices.ContainsFunc(plan, func(t trial.Trial) bool { return t.Matches(pattern) })
 	})
 }
 
 // atAnyPosition returns a pattern of Only without its position, if only the position keeps it from matching. For example, a fix adds
 // a BEGIN, and the INSERT of DATABASE_URL/after/kill/1 becomes call 2.
-func (s Selection) atAnyPosition(plan []cell.Trial) (pattern string, ok bool) {
+func (s Selection) atAnyPosition(plan []trial.Trial) (pattern string, ok bool) {
 	hasCell := func(pattern string) bool {
-		return slices.ContainsFunc(plan, func(t cell.Trial) bool { return t.Matches(pattern) })
+		return slices.ContainsFunc(plan, func(t trial.Trial) bool { return t.Matches(pattern) })
 	}
 	for _, whole := range s.Only {
 		hasPosition := strings.Count(whole, "/") == 3
@@ -154,7 +155,7 @@ func ParseShard(text string) (Shard, error) {
 // CheckPattern returns an error if a pattern matches no cell that a program with these flags may have.
 func CheckPattern(p *spec.Program, pattern string) error {
 	want := "produce/after/disconnect/first"
-	anyTopic, _, hasTopic := strings.Cut(pattern, ended.FirstIn)
+	anyTopic, _, hasTopic := strings.Cut(pattern, cell.FirstIn)
 	general := cell.WithoutKind(pattern)
 	if general == "" && pattern != "" {
 		general = "*"
@@ -179,11 +180,11 @@ func CheckPattern(p *spec.Program, pattern string) error {
 }
 
 // possibleTrials returns the trials that a program with these flags may have.
-func possibleTrials(p *spec.Program) []cell.Trial {
+func possibleTrials(p *spec.Program) []trial.Trial {
 	if p.Requests != "" {
 		return faults.PossibleRequestTrials(p.DependencyNames())
 	}
-	return slices.Concat(cell.EndedTrials(ended.PossibleCells(2, false)), faults.PossibleServiceTrials(2, false, p.DependencyNames()...))
+	return slices.Concat(trial.EndedTrials(ended.PossibleCells(2, false)), faults.PossibleServiceTrials(2, false, p.DependencyNames()...))
 }
 
 // routePattern matches the last part of a pattern if that begins with a method, as a route does.
@@ -201,27 +202,27 @@ func ParseAllowance(p *spec.Program, spec string) (ended.Allowance, error) {
 }
 
 // leftOut returns the trials of a plan that do not run, apart from those at later requests.
-func (s Selection) leftOut(b *baseline.Baseline, plan, chosen []cell.Trial) (left []cell.Untried) {
+func (s Selection) leftOut(b *baseline.Baseline, plan, chosen []trial.Trial) (left []trial.Untried) {
 	deselected := 0
 	for _, t := range plan {
 		f := faults.Of(t.Cell)
 		switch {
-		case slices.ContainsFunc(chosen, func(c cell.Trial) bool { return c.Name() == t.Name() }) || b.Program.KeepsRunning() && !t.IsFirst():
+		case slices.ContainsFunc(chosen, func(c trial.Trial) bool { return c.Name() == t.Name() }) || b.Program.KeepsRunning() && !t.IsFirst():
 		case f.Follows != nil, t.IsRedundant: // it may not apply
 		case s.includesTrial(b, t): // it is in another shard
 			deselected++
 		case t.Kind != "" && b.Profile.Upstream:
-			left = text.AppendNew(left, cell.Untried{What: "further kinds", Why: "the cluster is a real one", Flag: "--only '*' --only '@*'"})
+			left = text.AppendNew(left, trial.Untried{What: "further kinds", Why: "the cluster is a real one", Flag: "--only '*' --only '@*'"})
 		case f.OnRequest != nil && f.OnRequest(&b.Profile):
-			left = text.AppendNew(left, cell.Untried{What: f.Tried, Flag: "--only '*' --only " + f.Name, IsUsual: true})
+			left = text.AppendNew(left, trial.Untried{What: f.Tried, Flag: "--only '*' --only " + f.Name, IsUsual: true})
 		case b.Program.KeepsRunning() && f.IsLenient(t.Cell) && b.Profile.Upstream:
-			left = text.AppendNew(left, cell.Untried{What: f.Tried, Why: "the cluster is a real one", Flag: "--only '*' --only " + f.Name})
+			left = text.AppendNew(left, trial.Untried{What: f.Tried, Why: "the cluster is a real one", Flag: "--only '*' --only " + f.Name})
 		default:
 			deselected++
 		}
 	}
 	if deselected > 0 {
-		left = slices.Insert(left, 0, cell.Deselected(deselected, s.flags()))
+		left = slices.Insert(left, 0, trial.Deselected(deselected, s.flags()))
 	}
 	return left
 }

@@ -5,9 +5,11 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/fencepostmq/fencepost/internal/cell"
+	"github.com/fencepostmq/fencepost/internal/ended"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 )
 
 func TestPatternsOfApplications(t *testing.T) {
@@ -59,12 +61,12 @@ func TestPatternOfStream(t *testing.T) {
 }
 
 func TestOtherShardIsNotAdvised(t *testing.T) {
-	profile := cell.Profile{Workload: cell.Workload{Commits: 1}, Inputs: []string{"orders"}, Records: 3, HasWords: true}
+	profile := trial.Profile{Workload: ended.Workload{Commits: 1}, Inputs: []string{"orders"}, Records: 3, HasWords: true}
 	b := &baseline.Baseline{Spec: &spec.Spec{Input: &spec.Input{}}, Program: spec.Service, Profile: profile}
 	for index := 1; index <= 2; index++ {
 		o := Options{Selection: Selection{Only: []string{"*", "aborted"}, Shard: Shard{index, 2}}}
 		_, left, err := o.plan(b)
-		if err != nil || slices.ContainsFunc(left, func(u cell.Untried) bool { return strings.Contains(u.Flag, "--only aborted") }) {
+		if err != nil || slices.ContainsFunc(left, func(u trial.Untried) bool { return strings.Contains(u.Flag, "--only aborted") }) {
 			t.Errorf("shard %d has not tried %v: %v", index, left, err)
 		}
 	}

@@ -4,12 +4,13 @@ import (
 	"context"
 	"errors"
 
+	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline/shortfall"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
 )
@@ -18,7 +19,7 @@ import (
 // lost one may be the last.
 
 // try plays a trial. If that passes although its state was wrong on the way, a run that ends there decides.
-func (s *scheduler) try(ctx context.Context, b *baseline.Baseline, t cell.Trial) (result.CellResult, *recording.Recording) {
+func (s *scheduler) try(ctx context.Context, b *baseline.Baseline, t trial.Trial) (result.CellResult, *recording.Recording) {
 	if t.InputEnd > 0 {
 		return s.tryShorter(ctx, b, t)
 	}
@@ -42,7 +43,7 @@ func (s *scheduler) try(ctx context.Context, b *baseline.Baseline, t cell.Trial)
 }
 
 // tryShorter plays a trial whose input ends early. It is not reached if the runs without faults cannot judge it.
-func (s *scheduler) tryShorter(ctx context.Context, b *baseline.Baseline, t cell.Trial) (result.CellResult, *recording.Recording) {
+func (s *scheduler) tryShorter(ctx context.Context, b *baseline.Baseline, t trial.Trial) (result.CellResult, *recording.Recording) {
 	t.AwaitsRetry = !s.hasAwaitedRetry.Load()
 	r, rec := s.tryInput(ctx, b, t)
 	if r.Outcome == cell.NotReached {
@@ -74,7 +75,7 @@ func (s *scheduler) isProof(b *baseline.Baseline, r *result.CellResult, rec *rec
 
 // control returns the outputs of a run without faults whose input ends early, or nil if it fails.
 func (s *scheduler) control(b *baseline.Baseline, script *play.Script, end int) compare.Run {
-	run := s.runOf(b, script, cell.Trial{InputEnd: end})
+	run := s.runOf(b, script, trial.Trial{InputEnd: end})
 	run.Check = func(r *recording.Recording) error {
 		if r.Ending != recording.Completed {
 			return errors.New("the control has not completed")

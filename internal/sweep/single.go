@@ -9,8 +9,8 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 	"github.com/fencepostmq/fencepost/internal/sweep/play/runner"
 	"github.com/fencepostmq/fencepost/internal/sweep/play/stage"
@@ -44,7 +44,7 @@ func Single(ctx context.Context, o Options, start func(stage.Launch) (play.Broke
 	at := play.Setting{Spec: s.spec, Baseline: &baseline.Baseline{Spec: s.spec, Program: o.PresumedKind()}, Start: start, Stdout: stdout, Stderr: stderr}
 	var seen obstacles
 	at.Obstacle = seen.add
-	r, err := s.runner.Play(s.ctx, runner.Run{At: at, Script: play.Once, Trial: cell.Trial{Purpose: cell.Single}})
+	r, err := s.runner.Play(s.ctx, runner.Run{At: at, Script: play.Once, Trial: trial.Trial{Purpose: trial.Single}})
 	if r.Teardown != "" {
 		s.notice(r.Teardown)
 	}

@@ -15,10 +15,10 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/ended"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 	"github.com/fencepostmq/fencepost/internal/sweep/play/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/program/pace"
@@ -173,17 +173,17 @@ func run(ctx context.Context, o Options, r *result.Result) (err error) {
 }
 
 // conclude sets what the chosen trials cover, and what the sweep has left out.
-func (o *Options) conclude(r *result.Result, b *baseline.Baseline, chosen []cell.Trial, left []cell.Untried, topics *result.TopicUse) {
+func (o *Options) conclude(r *result.Result, b *baseline.Baseline, chosen []trial.Trial, left []trial.Untried, topics *result.TopicUse) {
 	plan := result.Plan{Chosen: chosen}
 	plan.All, _ = o.allTrials(b)
 	if b.Program.KeepsRunning() {
-		plan.ByDefault = slices.DeleteFunc(slices.Clone(plan.All), func(t cell.Trial) bool { return !Selection{}.includesService(&b.Profile, t) })
+		plan.ByDefault = slices.DeleteFunc(slices.Clone(plan.All), func(t trial.Trial) bool { return !Selection{}.includesService(&b.Profile, t) })
 	}
 	left = append(left, r.SetCoverage(b, plan, topics)...)
 	for _, pattern := range o.unmatched(plan.All) {
 		flag := "--only " + text.ShellWord(pattern)
 		r.Untested = append(r.Untested, flag+" matches no cell of the program; "+sweepAgain)
-		left = append(left, cell.Untried{What: flag, Why: "the program has no such cell", IsUntested: true})
+		left = append(left, trial.Untried{What: flag, Why: "the program has no such cell", IsUntested: true})
 	}
 	r.Conclude(b, left, o.Forbid)
 }

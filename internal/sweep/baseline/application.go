@@ -15,12 +15,12 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/compare/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare/state"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/story"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trace"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/program/httpfile"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
@@ -45,7 +45,7 @@ func LearnedFrom(s *spec.Spec, first *recording.Recording) *Baseline {
 	s = new(*s)
 	s.Habits, s.Topics = first.Survey.Habits, slices.Clone(s.Topics)
 	addLateTopics(s, first)
-	return &Baseline{Spec: s, Program: spec.Application, Survey: *first.Survey, Pace: first.Survey.Pace, Profile: cell.Profile{Calls: first.Survey.Calls}, First: first}
+	return &Baseline{Spec: s, Program: spec.Application, Survey: *first.Survey, Pace: first.Survey.Pace, Profile: trial.Profile{Calls: first.Survey.Calls}, First: first}
 }
 
 // Confirms reports whether the end of the first run has shown nothing that changes how later runs wait.
@@ -152,7 +152,7 @@ func CalibrateApplication(learned *Baseline, x, y *recording.Recording) (*Baseli
 	if err := b.checkSinks(comparer.Sinks(), x); err != nil {
 		return nil, err
 	}
-	b.Profile.MaxOperations = cmp.Or(s.MaxKinds, cell.MaxOperations)
+	b.Profile.MaxOperations = cmp.Or(s.MaxKinds, trial.MaxOperations)
 	b.Profile.Writes = b.commonWrites(x, y)
 	b.Profile.Requests, b.Profile.LeftOut = a.profiles(b, b.withBranches(a.operations(b.Profile.Calls, x, y)))
 	if b.Profile.Requests == nil {
@@ -214,7 +214,7 @@ func (a *Application) Tolerates(d state.Difference) bool {
 func PolledTables(s *recording.Survey) (sinks []string) {
 	for _, sink := range slices.Sorted(maps.Keys(s.Tables)) {
 		isNamed := func(c dependency.Call) bool { return c.Access().Uses(phrase.UserName(sink)) }
-		if slices.ContainsFunc(s.Calls, func(c cell.Calls) bool { return slices.ContainsFunc(c.Idle, isNamed) }) {
+		if slices.ContainsFunc(s.Calls, func(c trial.Calls) bool { return slices.ContainsFunc(c.Idle, isNamed) }) {
 			sinks = append(sinks, sink)
 		}
 	}
@@ -252,7 +252,7 @@ func IndexOfWrite(acts []trace.Act, sink, run string) int {
 }
 
 // describe returns phrases about the run without faults: the status and the effects of each profile's request, and then the failed requests.
-func (a *Application) describe(profiles []cell.RequestProfile) (phrases []string) {
+func (a *Application) describe(profiles []trial.RequestProfile) (phrases []string) {
 	for _, request := range profiles {
 		if request.IsBranch {
 			continue

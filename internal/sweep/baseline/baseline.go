@@ -9,16 +9,17 @@ import (
 	"strings"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/ended"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare/naming"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/story"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trace"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/program/logs"
 	"github.com/fencepostmq/fencepost/internal/sweep/program/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/program/process"
@@ -38,7 +39,7 @@ type Baseline struct {
 	Survey  recording.Survey
 	Run     string        // the name of the run that Survey is from
 	Length  time.Duration // of that run
-	Profile cell.Profile
+	Profile trial.Profile
 	Pace    pace.Pace
 	Cost    process.Usage
 	Notes   []note.Note
@@ -324,7 +325,7 @@ func (b *Baseline) noEffect(r *recording.Recording) error {
 }
 
 // WorkloadIn returns the workload without faults, but with the names that the topics have in a run.
-func (b *Baseline) WorkloadIn(run string) cell.Workload {
+func (b *Baseline) WorkloadIn(run string) ended.Workload {
 	w := b.Profile.Workload
 	w.Records, w.Contents = make(map[string]uint64), make(map[string]verdict.Contents)
 	for topic, n := range b.Profile.Workload.Records {
@@ -362,7 +363,7 @@ func CountOutputs(outputs compare.Run) (n int) {
 // PollsWriteTo reports whether a poll writes to a sink. A write on a timer may be taken for a poll, and the acts of a cell omit polls.
 func (b *Baseline) PollsWriteTo(sink string) bool {
 	isSink := recording.WritesTo(sink, b.Run)
-	return slices.ContainsFunc(b.Profile.Calls, func(c cell.Calls) bool {
+	return slices.ContainsFunc(b.Profile.Calls, func(c trial.Calls) bool {
 		return slices.ContainsFunc(c.Idle, func(poll dependency.Call) bool {
 			return poll.Writes && isSink(&trace.Act{Event: trace.Event{Kind: trace.Called, Text: poll.WholeText()}, SQL: poll.SQL})
 		})

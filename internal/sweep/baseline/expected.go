@@ -8,8 +8,8 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare/state"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 )
 
 // This file decides which states are right. A request that its response confirms must have all its effects. Any other must have all or none, and
@@ -17,12 +17,12 @@ import (
 
 const (
 	notSent  = 0 // the status of a request that a run leaves out
-	noSecond = 0 // the Second of an exchange or a cell.Pair, if no later request is sent along
+	noSecond = 0 // the Second of an exchange or a trial.Pair, if no later request is sent along
 )
 
 // An Expected is a run without faults that leaves some requests out, or sends one early.
 type Expected struct {
-	Pair     cell.Pair    // the step of its first request has the work of both
+	Pair     trial.Pair   // the step of its first request has the work of both
 	Statuses []int        // of each request, or notSent
 	Steps    []state.View // after each request
 }
@@ -33,7 +33,7 @@ func (a *Application) newExpected(r *recording.Recording) *Expected {
 	for i, x := range r.Requests.Exchanges {
 		e.Statuses = append(e.Statuses, x.Status)
 		if x.Second != noSecond {
-			e.Pair = cell.Pair{First: i, Second: x.Second}
+			e.Pair = trial.Pair{First: i, Second: x.Second}
 		}
 	}
 	return e
@@ -116,22 +116,22 @@ func (a *Application) Combinations(exchanges []recording.Exchange) (sets [][]int
 
 // Plans returns the runs without faults whose state a cell may have, the most likely first. Each combination is a set of requests to leave out.
 // If the cell sends a pair of requests at once, either order of the two is right, so each order gets a run.
-func Plans(combinations [][]int, pair cell.Pair) (all []cell.Trial) {
+func Plans(combinations [][]int, pair trial.Pair) (all []trial.Trial) {
 	for _, leftOut := range combinations {
-		inTurn := cell.Trial{LeftOut: leftOut}
+		inTurn := trial.Trial{LeftOut: leftOut}
 		hasSecond := pair.Second != noSecond && !slices.Contains(leftOut, pair.Second)
 		if hasSecond && !pair.IsAdjacent() { // the second request comes ahead of those between the two
-			inTurn.Pair = cell.Pair{First: pair.First, Second: pair.Second}
+			inTurn.Pair = trial.Pair{First: pair.First, Second: pair.Second}
 		}
 		all = append(all, inTurn)
 		if hasSecond && !slices.Contains(leftOut, pair.First) {
-			all = append(all, cell.Trial{LeftOut: leftOut, Pair: cell.Pair{First: pair.First, Second: pair.Second, Order: cell.Swapped}})
+			all = append(all, trial.Trial{LeftOut: leftOut, Pair: trial.Pair{First: pair.First, Second: pair.Second, Order: trial.Swapped}})
 		}
 	}
 	return all
 }
 
-func keyOf(plan cell.Trial) string { return fmt.Sprint(plan.LeftOut, plan.Pair) }
+func keyOf(plan trial.Trial) string { return fmt.Sprint(plan.LeftOut, plan.Pair) }
 
 // expectedRuns has the runs of Plans. It is safe for concurrent use.
 type expectedRuns struct {
@@ -153,7 +153,7 @@ func (a *Application) Known(exchanges []recording.Exchange) []*Expected {
 func (a *Application) StatesWithout(request int) []state.View {
 	a.others.mu.Lock()
 	defer a.others.mu.Unlock()
-	run := a.others.runs[keyOf(cell.Trial{LeftOut: []int{request}})]
+	run := a.others.runs[keyOf(trial.Trial{LeftOut: []int{request}})]
 	if run == nil {
 		return nil
 	}
@@ -161,7 +161,7 @@ func (a *Application) StatesWithout(request int) []state.View {
 }
 
 // Deviation returns how a run of Plans differs from the usual one, such as "leaves out POST /orders". It returns "" for the plan of Whole.
-func (a *Application) Deviation(plan cell.Trial) string {
+func (a *Application) Deviation(plan trial.Trial) string {
 	switch {
 	case len(plan.LeftOut) > 0:
 		return "leaves out " + a.Requests[plan.LeftOut[0]].String()
@@ -173,7 +173,7 @@ func (a *Application) Deviation(plan cell.Trial) string {
 
 // Add stores a run of Plans, unless it has one with that plan.
 func (a *Application) Add(r *recording.Recording) {
-	o, key, e := a.others, keyOf(cell.Trial{LeftOut: r.LeftOut, Pair: r.Pair}), a.newExpected(r)
+	o, key, e := a.others, keyOf(trial.Trial{LeftOut: r.LeftOut, Pair: r.Pair}), a.newExpected(r)
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if o.runs[key] == nil {

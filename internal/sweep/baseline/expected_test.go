@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 )
 
 func TestCombinations(t *testing.T) {
@@ -25,20 +25,20 @@ func TestCombinations(t *testing.T) {
 }
 
 func TestPlansOfPair(t *testing.T) {
-	adjacent, apart := cell.Pair{First: 1, Second: 2}, cell.Pair{First: 1, Second: 3}
-	swapped := func(p cell.Pair) cell.Pair { p.Order = cell.Swapped; return p }
+	adjacent, apart := trial.Pair{First: 1, Second: 2}, trial.Pair{First: 1, Second: 3}
+	swapped := func(p trial.Pair) trial.Pair { p.Order = trial.Swapped; return p }
 	for name, c := range map[string]struct {
 		leftOut []int
-		pair    cell.Pair
-		want    []cell.Pair
+		pair    trial.Pair
+		want    []trial.Pair
 	}{
-		"no pair":                {nil, cell.Pair{}, []cell.Pair{{}}},
-		"adjacent requests":      {nil, adjacent, []cell.Pair{{}, swapped(adjacent)}},
-		"others between the two": {nil, apart, []cell.Pair{apart, swapped(apart)}},
-		"without the first":      {[]int{1}, apart, []cell.Pair{apart}},
-		"without the second":     {[]int{3}, apart, []cell.Pair{{}}},
+		"no pair":                {nil, trial.Pair{}, []trial.Pair{{}}},
+		"adjacent requests":      {nil, adjacent, []trial.Pair{{}, swapped(adjacent)}},
+		"others between the two": {nil, apart, []trial.Pair{apart, swapped(apart)}},
+		"without the first":      {[]int{1}, apart, []trial.Pair{apart}},
+		"without the second":     {[]int{3}, apart, []trial.Pair{{}}},
 	} {
-		var got []cell.Pair
+		var got []trial.Pair
 		for _, plan := range Plans([][]int{c.leftOut}, c.pair) {
 			got = append(got, plan.Pair)
 		}

@@ -6,9 +6,9 @@ import (
 	"github.com/fencepostmq/fencepost/internal/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline/kinds"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trace"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
@@ -16,7 +16,7 @@ import (
 
 // lastItem returns the write for the last item of the first record that has the most items, or nil if none has several.
 // Both runs must agree, because a producer may batch the items by chance.
-func (b *Baseline) lastItem(x, y *recording.Recording) (last *cell.LastWrite) {
+func (b *Baseline) lastItem(x, y *recording.Recording) (last *trial.LastWrite) {
 	inOther, most := b.mostRepeated(y), 1
 	for record, s := range b.mostRepeated(x) {
 		getsFaults := record >= b.Spec.Input.Lead && b.KindOf(record) != kinds.None
@@ -29,7 +29,7 @@ func (b *Baseline) lastItem(x, y *recording.Recording) (last *cell.LastWrite) {
 		if last != nil && record >= b.Spec.Input.Thirds(2) {
 			break // later records have to follow, because their commits pass this one
 		}
-		last, most = &cell.LastWrite{Step: s, Name: b.NameOf(record), Record: record}, s.Nth
+		last, most = &trial.LastWrite{Step: s, Name: b.NameOf(record), Record: record}, s.Nth
 	}
 	return last
 }
@@ -40,12 +40,12 @@ func (b *Baseline) hasRecordWith(n int) bool {
 }
 
 // mostRepeated returns, for each record, the write that the reader of the input repeats most for it. Nth is the number of those writes.
-func (b *Baseline) mostRepeated(r *recording.Recording) []cell.Step {
+func (b *Baseline) mostRepeated(r *recording.Recording) []trial.Step {
 	type write struct {
 		record int
 		key    string
 	}
-	all, counts := make([]cell.Step, b.Spec.Input.Len()), map[write]int{}
+	all, counts := make([]trial.Step, b.Spec.Input.Len()), map[write]int{}
 	named := map[write]int{} // those that a trap can tell by a word of the record
 	for _, a := range atWork(r.Acts) {
 		s, isWork := b.stepOf(&a, r.Name)
@@ -78,16 +78,16 @@ func (b *Baseline) mostRepeated(r *recording.Recording) []cell.Step {
 
 // lastOfSeveralWrites returns the last write of a kind, if an earlier one goes to the same dependency, or nil.
 // For example, a program inserts an order, marks its offset, and then inserts a shipment.
-func lastOfSeveralWrites(k *cell.Kind) *cell.LastWrite {
-	writes := lists.Filter(k.StepsOf(trace.ReaderInstance), func(s cell.Step) bool { return s.Writes && !s.InTxn && !s.IsRelays })
+func lastOfSeveralWrites(k *trial.Kind) *trial.LastWrite {
+	writes := lists.Filter(k.StepsOf(trace.ReaderInstance), func(s trial.Step) bool { return s.Writes && !s.InTxn && !s.IsRelays })
 	if len(writes) == 0 {
 		return nil
 	}
 	last := writes[len(writes)-1]
-	if !slices.ContainsFunc(writes[:len(writes)-1], func(s cell.Step) bool { return s.Dependency == last.Dependency }) {
+	if !slices.ContainsFunc(writes[:len(writes)-1], func(s trial.Step) bool { return s.Dependency == last.Dependency }) {
 		return nil
 	}
-	return &cell.LastWrite{Step: last, Name: k.Name, Record: k.Record}
+	return &trial.LastWrite{Step: last, Name: k.Name, Record: k.Record}
 }
 
 // bulkCalls returns the dependencies that get a call which writes several records.

@@ -12,9 +12,9 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline/kinds"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare/phrase"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trace"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
@@ -38,9 +38,9 @@ func (b *Baseline) FindKinds(x, y *recording.Recording) {
 	b.Profile.LastWrite, b.Profile.BulkCalls = b.lastItem(x, y), bulkCalls(x.Acts)
 	for n, k := range choice.Kinds {
 		in := b.Spec.Input.Index.Input(k.Unit)
-		b.Profile.Kinds = append(b.Profile.Kinds, cell.Kind{
+		b.Profile.Kinds = append(b.Profile.Kinds, trial.Kind{
 			Name: b.NameOf(k.Unit), Label: strings.TrimSpace(in.Topic + " " + k.Label), Source: in.Topic, Record: k.Unit, Line: in.Line, Count: len(k.Members) + b.countEqual(choice.Kinds, in.Topic),
-			Sinks: sinks[k.Unit], IsLeftOut: n >= cmp.Or(b.Spec.MaxKinds, cell.DefaultMaxKinds),
+			Sinks: sinks[k.Unit], IsLeftOut: n >= cmp.Or(b.Spec.MaxKinds, trial.DefaultMaxKinds),
 		})
 	}
 }

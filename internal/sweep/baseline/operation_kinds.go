@@ -8,9 +8,9 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline/kinds"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trace"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 )
 
 // This file sorts the requests of an application into kinds: its operations, and the branches that only a body selects.
@@ -59,9 +59,9 @@ func (b *Baseline) bodyOf(request int) map[string]string {
 }
 
 // kindOfOperation returns the kind of an operation, with its calls and Produce requests. request is nil if the operation gets no faults.
-func (b *Baseline) kindOfOperation(o operation, request *cell.RequestProfile) cell.Kind {
+func (b *Baseline) kindOfOperation(o operation, request *trial.RequestProfile) trial.Kind {
 	r := b.App.Requests[o.hit]
-	k := cell.Kind{
+	k := trial.Kind{
 		Label: strings.TrimSpace(r.Route + " " + o.kind.Label), Source: r.Route, Record: o.hit, Line: r.Line, Count: len(o.kind.Members),
 		Sinks: b.App.Effects[o.hit], IsLeftOut: request == nil, NewValues: o.kind.NewValues,
 	}
@@ -71,7 +71,7 @@ func (b *Baseline) kindOfOperation(o operation, request *cell.RequestProfile) ce
 	k.Name = request.Route
 	for _, c := range request.Calls {
 		for n, p := range c.Points {
-			k.Steps = append(k.Steps, cell.Step{Point: p, Dependency: c.Dependency, Number: n + 1})
+			k.Steps = append(k.Steps, trial.Step{Point: p, Dependency: c.Dependency, Number: n + 1})
 		}
 	}
 	for _, s := range request.Processes {
@@ -79,7 +79,7 @@ func (b *Baseline) kindOfOperation(o operation, request *cell.RequestProfile) ce
 			s.Instance = dependency.AnyInstance
 		}
 		for _, topic := range s.Outputs {
-			k.Steps = append(k.Steps, cell.ProduceStep(topic, s.Instance))
+			k.Steps = append(k.Steps, trial.ProduceStep(topic, s.Instance))
 		}
 	}
 	b.sortSteps(k.Steps, recording.ActsOf(b.App.Usual, o.hit))
@@ -88,8 +88,8 @@ func (b *Baseline) kindOfOperation(o operation, request *cell.RequestProfile) ce
 }
 
 // sortSteps sorts the steps of a request by their process, and then by their position in the request's acts.
-func (b *Baseline) sortSteps(steps []cell.Step, acts []trace.Act) {
-	positions := map[cell.Step]int{}
+func (b *Baseline) sortSteps(steps []trial.Step, acts []trace.Act) {
+	positions := map[trial.Step]int{}
 	for _, s := range steps {
 		seen := 0 // a loop repeats a call, so look for the Nth act with the step's key
 		positions[s] = slices.IndexFunc(acts, func(a trace.Act) bool {
@@ -99,7 +99,7 @@ func (b *Baseline) sortSteps(steps []cell.Step, acts []trace.Act) {
 			return seen == s.Nth
 		})
 	}
-	slices.SortStableFunc(steps, func(x, y cell.Step) int {
+	slices.SortStableFunc(steps, func(x, y trial.Step) int {
 		return cmp.Or(cmp.Compare(x.Instance, y.Instance), cmp.Compare(positions[x], positions[y]))
 	})
 }

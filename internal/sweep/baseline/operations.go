@@ -6,9 +6,9 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline/kinds"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
@@ -42,7 +42,7 @@ func (w writeSet) differs(other writeSet) bool {
 func (w writeSet) path() []string { return slices.Sorted(maps.Keys(w.always)) }
 
 // writesOf returns the writes that a request makes in all of the runs, and those that it makes in any.
-func (a *Application) writesOf(request int, dependencies []cell.Calls, runs []*recording.Recording) writeSet {
+func (a *Application) writesOf(request int, dependencies []trial.Calls, runs []*recording.Recording) writeSet {
 	w, count := writeSet{map[string]bool{}, map[string]bool{}}, map[string]int{}
 	for _, r := range runs {
 		var writes []string
@@ -71,7 +71,7 @@ func (a *Application) writesOf(request int, dependencies []cell.Calls, runs []*r
 func second(units []int) int { return units[min(1, len(units)-1)] }
 
 // operations returns the first operation of each route, and then the further ones. Only requests that succeed and have an effect count.
-func (a *Application) operations(dependencies []cell.Calls, runs ...*recording.Recording) []operation {
+func (a *Application) operations(dependencies []trial.Calls, runs ...*recording.Recording) []operation {
 	var routes []string
 	byRoute := map[string][]int{}
 	for i, r := range a.Requests {
@@ -91,7 +91,7 @@ func (a *Application) operations(dependencies []cell.Calls, runs ...*recording.R
 
 // splitByWrites splits the requests of one route into operations, such as two mutations at POST /graphql.
 // The first operation is always that of the route's second request, so the names of its cells do not depend on the other operations.
-func (a *Application) splitByWrites(requests []int, dependencies []cell.Calls, runs []*recording.Recording) (all []operation) {
+func (a *Application) splitByWrites(requests []int, dependencies []trial.Calls, runs []*recording.Recording) (all []operation) {
 	writes := []writeSet{a.writesOf(second(requests), dependencies, runs)} // of each operation
 	members := map[int][]int{}                                             // the requests of each operation
 	for _, request := range requests {

@@ -7,15 +7,15 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/program/httpfile"
 )
 
 // loadsOf takes each request as its path, its one effect and its calls. The call read writes nothing, poll also comes without requests, and
 // only the first run has timer. It returns the name and the line of each request that gets faults.
-func loadsOf(requests ...string) (got []string, profile cell.Profile) {
+func loadsOf(requests ...string) (got []string, profile trial.Profile) {
 	x, y := &recording.Recording{Requests: &recording.RequestRun{}}, &recording.Recording{Requests: &recording.RequestRun{}}
 	a := &Application{Usual: x, Whole: &Expected{}}
 	for i, request := range requests {
@@ -32,7 +32,7 @@ func loadsOf(requests ...string) (got []string, profile cell.Profile) {
 			r.Requests.Exchanges = append(r.Requests.Exchanges, recording.Exchange{Calls: [][]dependency.Call{calls}})
 		}
 	}
-	b := &Baseline{Spec: &spec.Spec{}, First: x, App: a, Profile: cell.Profile{MaxOperations: cell.MaxOperations, Calls: []cell.Calls{{Dependency: "DB", Idle: []dependency.Call{{Shape: "poll"}}}}}}
+	b := &Baseline{Spec: &spec.Spec{}, First: x, App: a, Profile: trial.Profile{MaxOperations: trial.MaxOperations, Calls: []trial.Calls{{Dependency: "DB", Idle: []dependency.Call{{Shape: "poll"}}}}}}
 	b.Profile.Requests, b.Profile.LeftOut = a.profiles(b, a.operations(b.Profile.Calls, x, y))
 	for _, l := range b.Profile.Requests {
 		got = append(got, fmt.Sprint(l.Route, ":", l.Index+1))
@@ -64,7 +64,7 @@ func TestOperations(t *testing.T) {
 
 func TestTooManyOperations(t *testing.T) {
 	var requests []string
-	for i := range cell.MaxOperations + 3 {
+	for i := range trial.MaxOperations + 3 {
 		requests = append(requests, fmt.Sprint("/rpc table", i))
 	}
 	got, profile := loadsOf(append(requests, "/pay ledger")...)

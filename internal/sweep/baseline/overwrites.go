@@ -9,10 +9,10 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency/access"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/story"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trace"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
@@ -71,7 +71,7 @@ func (b *Baseline) mayBeOverwritten() (sinks []string) {
 	for _, sink := range b.Survey.WrittenTables {
 		table := phrase.UserName(sink)
 		changesRows := func(s access.Statement) bool { return len(s.SetsIn(table)) > 0 || s.DeletesFrom(table) }
-		if !b.IsPolled(sink) && slices.ContainsFunc(b.Profile.Writes, func(w cell.Step) bool { return w.Access().Any(changesRows) }) {
+		if !b.IsPolled(sink) && slices.ContainsFunc(b.Profile.Writes, func(w trial.Step) bool { return w.Access().Any(changesRows) }) {
 			sinks = text.AppendNew(sinks, sink)
 		}
 	}
@@ -175,7 +175,7 @@ func (b *Baseline) recordsLike(kind int, r *recording.Recording) (alike []int) {
 	callsOf := func(record int) (calls []call) {
 		for _, a := range r.Survey.Alone[record] {
 			if s, ok := b.stepOf(&a, r.Name); ok {
-				needsWord := slices.ContainsFunc(k.Steps, func(own cell.Step) bool { return own.IsAimed() && own.Key() == s.Key() })
+				needsWord := slices.ContainsFunc(k.Steps, func(own trial.Step) bool { return own.IsAimed() && own.Key() == s.Key() })
 				calls = append(calls, call{key: s.Key(), evadesTrap: needsWord && !slices.Contains(a.Inputs, record)})
 			}
 		}
@@ -252,7 +252,7 @@ func (b *Baseline) findLateRetry(kind int, records []int) {
 				continue
 			}
 			if best := b.Profile.Overwrite; best == nil || e.Overwriter-older < best.Newer-best.Older {
-				b.Profile.Overwrite = &cell.Overwrite{Kind: kind, Older: older, Newer: e.Overwriter, Until: b.Stepwise.Until(e.Overwriter), Sink: e.Sink}
+				b.Profile.Overwrite = &trial.Overwrite{Kind: kind, Older: older, Newer: e.Overwriter, Until: b.Stepwise.Until(e.Overwriter), Sink: e.Sink}
 			}
 		}
 	}

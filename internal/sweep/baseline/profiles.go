@@ -11,16 +11,16 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/compare/naming"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trace"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/text"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // profiles returns the requests that get faults, one for each operation, and the labels of those beyond the limit. It sets Profile.Kinds.
-func (a *Application) profiles(b *Baseline, operations []operation) (all []cell.RequestProfile, leftOut []string) {
+func (a *Application) profiles(b *Baseline, operations []operation) (all []trial.RequestProfile, leftOut []string) {
 	names := map[string]string{} // the name of each route in the names of cells, such as POST-orders
 	for _, o := range operations {
 		r := a.Requests[o.hit]
@@ -32,9 +32,9 @@ func (a *Application) profiles(b *Baseline, operations []operation) (all []cell.
 			continue
 		}
 		request := b.ProfileOfRequest(o.hit)
-		hasSameName := func(other cell.RequestProfile) bool { return other.Route == request.Route }
+		hasSameName := func(other trial.RequestProfile) bool { return other.Route == request.Route }
 		if isFurther {
-			request.Route = cell.OperationName(names[r.Route], o.number)
+			request.Route = trial.OperationName(names[r.Route], o.number)
 		} else if slices.ContainsFunc(all, hasSameName) {
 			request.Route += "-" + strconv.Itoa(r.Line)
 		}
@@ -50,12 +50,12 @@ func (a *Application) profiles(b *Baseline, operations []operation) (all []cell.
 
 // findNewReaders marks where a consumer gets the cells that it needs only once. It sets ProcessProfile.IsNew at the first operation for which
 // a process reads a given set of topics. It sets RequestProfile.Openers at the first operation that gives the process any record.
-func (a *Application) findNewReaders(b *Baseline, all []cell.RequestProfile, operations []operation) {
+func (a *Application) findNewReaders(b *Baseline, all []trial.RequestProfile, operations []operation) {
 	read, isOpened := map[string]bool{}, map[int]bool{}
 	for i := range all {
 		request := &all[i]
 		opener := b.ProfileOfRequest(operations[i].opener)
-		request.Openers = map[int]*cell.RequestProfile{}
+		request.Openers = map[int]*trial.RequestProfile{}
 		for n, s := range request.Processes {
 			topics := fmt.Sprint(s.Instance, s.Inputs)
 			request.Processes[n].IsNew = !read[topics]
@@ -74,12 +74,12 @@ var notInName = text.Regexp(`[^A-Za-z0-9_]+`)
 const maxRouteName = 60
 
 // ProfileOfRequest returns what each process does for the request i without faults.
-func (b *Baseline) ProfileOfRequest(i int) cell.RequestProfile {
+func (b *Baseline) ProfileOfRequest(i int) trial.RequestProfile {
 	a := b.App
 	r := a.Requests[i]
 	route := strings.Trim(notInName().ReplaceAllString(r.Route, "-"), "-")
 	acts := recording.ActsOf(a.Usual, i)
-	request := cell.RequestProfile{
+	request := trial.RequestProfile{
 		Index: i, Label: r.String(), Route: route[:min(len(route), maxRouteName)], HasKey: r.HasKey, LikeKey: r.LikeKey,
 		Processes: processProfilesOf(b.Spec, a.Usual, acts),
 	}
@@ -92,7 +92,7 @@ func (b *Baseline) ProfileOfRequest(i int) cell.RequestProfile {
 	}
 	for n, c := range b.Profile.Calls {
 		if c.Dependency != spec.RegistryVariable {
-			c.Points = cell.PointsIn(b.Spec, c.Idle, a.Usual.Requests.Exchanges[i].Calls[n])
+			c.Points = trial.PointsIn(b.Spec, c.Idle, a.Usual.Requests.Exchanges[i].Calls[n])
 			c.Streams = dependency.StreamPoints(a.Usual.Requests.Exchanges[i].Calls[n])
 			request.Calls = append(request.Calls, c)
 		}
@@ -120,9 +120,9 @@ func (a *Application) MayBeRelays(act trace.Act) bool {
 }
 
 // processProfilesOf returns the profile of each process in some acts of a run.
-func processProfilesOf(s *spec.Spec, r *recording.Recording, acts []trace.Act) (all []cell.ProcessProfile) {
+func processProfilesOf(s *spec.Spec, r *recording.Recording, acts []trace.Act) (all []trial.ProcessProfile) {
 	for i, name := range s.InstanceNames() {
-		process, produces := cell.ProcessProfile{Name: name, Instance: trace.InstanceOf(i)}, map[string]int{}
+		process, produces := trial.ProcessProfile{Name: name, Instance: trace.InstanceOf(i)}, map[string]int{}
 		for _, a := range acts {
 			if a.Instance == process.Instance {
 				addAct(&process, &a, r, produces)
@@ -134,7 +134,7 @@ func processProfilesOf(s *spec.Spec, r *recording.Recording, acts []trace.Act) (
 }
 
 // addAct adds the topics and the commit of an act to the profile of its process. produces counts the process's Produce requests by topic.
-func addAct(s *cell.ProcessProfile, a *trace.Act, r *recording.Recording, produces map[string]int) {
+func addAct(s *trial.ProcessProfile, a *trace.Act, r *recording.Recording, produces map[string]int) {
 	for p := range a.Ranges {
 		s.Inputs = text.AppendNew(s.Inputs, naming.PlainName(p.Topic, r.Name))
 	}
@@ -181,8 +181,8 @@ func IsAfterResponse(acts []trace.Act, i int) bool {
 }
 
 // profileOf collects, from a run without faults, the facts that decide which cells a program gets.
-func profileOf(s *spec.Spec, program spec.ProgramKind, r *recording.Recording) cell.Profile {
-	profile := cell.Profile{
+func profileOf(s *spec.Spec, program spec.ProgramKind, r *recording.Recording) trial.Profile {
+	profile := trial.Profile{
 		Workload: r.Survey.Workload, TxnCommits: r.Trace.Requests[kmsg.TxnOffsetCommit].Arrived, Acknowledges: r.Trace.Requests[kmsg.ShareAcknowledge].Arrived,
 		Inputs: s.Input.Topics, Outputs: r.Survey.Written, Calls: slices.Clone(r.Survey.Calls), Records: s.Input.Len(),
 		Instances: s.Instances, FixedAddress: s.Listen != "", Disturbs: s.Disturb != "", Retries: s.Retry, HasJSONInput: s.Input.IsJSON(),
@@ -200,7 +200,7 @@ func profileOf(s *spec.Spec, program spec.ProgramKind, r *recording.Recording) c
 		}
 	}
 	if profile.Partitions > 1 {
-		profile.Shares = cell.SharesOf(s.Input, r.Fed)
+		profile.Shares = trial.SharesOf(s.Input, r.Fed)
 	}
 	if program.KeepsRunning() {
 		profile.Produces = 0
@@ -212,7 +212,7 @@ func profileOf(s *spec.Spec, program spec.ProgramKind, r *recording.Recording) c
 	case len(names) > 1:
 		profile.Processes = processProfilesOf(s, r, r.Acts)
 	case names[0] != "": // a single process that --process has named
-		profile.Processes = []cell.ProcessProfile{{
+		profile.Processes = []trial.ProcessProfile{{
 			Name: names[0], Instance: trace.ReaderInstance, Inputs: profile.Inputs, Outputs: profile.Outputs,
 			Produces: profile.Produces, Commits: profile.Commits, TxnCommits: profile.TxnCommits, TxnEnds: profile.TxnEnds, Acknowledges: profile.Acknowledges,
 		}}
@@ -220,21 +220,23 @@ func profileOf(s *spec.Spec, program spec.ProgramKind, r *recording.Recording) c
 	return profile
 }
 
-func membershipOf(life *trace.Life) cell.Membership {
+func membershipOf(life *trace.Life) trial.Membership {
 	switch {
 	case slices.ContainsFunc(life.Members, func(m trace.Member) bool { return m.Static }):
-		return cell.StaticGroup
+		return trial.StaticGroup
 	case len(life.Members) > 0:
-		return cell.DynamicGroup
+		return trial.DynamicGroup
 	}
-	return cell.NoGroup
+	return trial.NoGroup
 }
 
-// sentTogether is trace.State.SentTogether, without the name of the run in the names of topics.
+// sentTogether returns the shared partition of each topic that has one, without the name of the run in the names of topics.
 func sentTogether(r *recording.Recording) map[string]int32 {
 	all := map[string]int32{}
-	for name, partition := range r.Trace.SentTogether() {
-		all[naming.PlainName(name, r.Name)] = partition
+	for name, topic := range r.Trace.Topics {
+		if partition, exists := topic.SharedPartition(); exists {
+			all[naming.PlainName(name, r.Name)] = partition
+		}
 	}
 	return all
 }

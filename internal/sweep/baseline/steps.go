@@ -8,11 +8,11 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/compare/naming"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/story"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trace"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
@@ -55,7 +55,7 @@ func (b *Baseline) FindSteps(probe *recording.Recording) {
 		b.markSteps(n)
 	}
 	if other := b.otherWrites(); other != nil {
-		profile.Kinds = append(profile.Kinds, cell.Kind{Name: cell.OtherWrites, Label: "other writes", Record: cell.AnyRecord, Steps: other})
+		profile.Kinds = append(profile.Kinds, trial.Kind{Name: trial.OtherWrites, Label: "other writes", Record: trial.AnyRecord, Steps: other})
 	}
 	for n := range profile.Kinds {
 		b.completeKind(&profile.Kinds[n])
@@ -69,7 +69,7 @@ func (b *Baseline) FindSteps(probe *recording.Recording) {
 //
 // For example, a consumer writes batches of 5, and the record is the last of 12. The reference run never writes it.
 // A cell that made the consumer write it would report an unexpected output.
-func (b *Baseline) isWrittenOnlyInProbe(probeActs []trace.Act, kind cell.Kind) bool {
+func (b *Baseline) isWrittenOnlyInProbe(probeActs []trace.Act, kind trial.Kind) bool {
 	if len(kind.Sinks) > 0 {
 		return false // the reference run has an output for the record
 	}
@@ -81,29 +81,29 @@ func (b *Baseline) isWrittenOnlyInProbe(probeActs []trace.Act, kind cell.Kind) b
 }
 
 // producesTo returns the step of each process that writes to a topic.
-func (b *Baseline) producesTo(topic string) (steps []cell.Step) {
+func (b *Baseline) producesTo(topic string) (steps []trial.Step) {
 	if b.Spec.ProcessCount() == 1 {
-		return []cell.Step{cell.ProduceStep(topic, dependency.AnyInstance)}
+		return []trial.Step{trial.ProduceStep(topic, dependency.AnyInstance)}
 	}
 	for _, s := range b.Profile.Processes {
 		if slices.Contains(s.Outputs, topic) {
-			steps = append(steps, cell.ProduceStep(topic, s.Instance))
+			steps = append(steps, trial.ProduceStep(topic, s.Instance))
 		}
 	}
 	return steps
 }
 
 // stepOf converts an act to a step. ok reports whether the act is work for the input: a Produce to an output topic, or a call to a dependency.
-func (b *Baseline) stepOf(a *trace.Act, run string) (s cell.Step, ok bool) {
+func (b *Baseline) stepOf(a *trace.Act, run string) (s trial.Step, ok bool) {
 	instance := a.Instance
 	if b.Spec.ProcessCount() == 1 {
 		instance = dependency.AnyInstance
 	}
 	if a.Kind == trace.Written {
 		topic := naming.PlainName(a.Topic, run)
-		return cell.ProduceStep(topic, instance), slices.Contains(b.Profile.Outputs, topic)
+		return trial.ProduceStep(topic, instance), slices.Contains(b.Profile.Outputs, topic)
 	}
-	s = cell.Step{Dependency: a.Dependency, Point: dependency.Point{
+	s = trial.Step{Dependency: a.Dependency, Point: dependency.Point{
 		Shape: a.Shape, Nth: 1, Text: a.Text, Uncut: a.Uncut, SQL: a.SQL, Writes: a.Writes, Instance: instance, InTxn: a.Txn == trace.Begins || a.Txn == trace.Inside,
 	}}
 	return s, a.Kind == trace.Called && b.isCallForInput(a)
@@ -130,7 +130,7 @@ func (b *Baseline) isCallForInput(call *trace.Act) bool {
 }
 
 // stepsOfRecord returns the steps of a record. acts are what the program did in the probe run when the record was fed alone.
-func (b *Baseline) stepsOfRecord(record int, acts []trace.Act, probe *recording.Recording) []cell.Step {
+func (b *Baseline) stepsOfRecord(record int, acts []trace.Act, probe *recording.Recording) []trial.Step {
 	// A record that was written earlier is not in this batch, although its words may be: a refund has the id of its payment.
 	var isDone map[int]bool
 	if len(acts) > 0 {
@@ -189,10 +189,10 @@ func ownAmong(acts []trace.Act, record int) func(*trace.Act) bool {
 
 // stepsIn returns the numbered steps of the chosen acts and of their commits, one process after the other.
 // A step is aimed at the record if every chosen act of its shape has a word of the record.
-func (b *Baseline) stepsIn(acts []trace.Act, run string, record int, isChosen func(*trace.Act) bool) []cell.Step {
+func (b *Baseline) stepsIn(acts []trace.Act, run string, record int, isChosen func(*trace.Act) bool) []trial.Step {
 	steps, lacksWord := b.chosenSteps(acts, run, record, isChosen)
 	steps = limitRepeats(steps)
-	slices.SortStableFunc(steps, func(x, y cell.Step) int { return x.Instance - y.Instance })
+	slices.SortStableFunc(steps, func(x, y trial.Step) int { return x.Instance - y.Instance })
 	numbers := map[string]int{} // by dependency
 	for i, s := range steps {
 		numbers[s.Dependency]++
@@ -201,14 +201,14 @@ func (b *Baseline) stepsIn(acts []trace.Act, run string, record int, isChosen fu
 			steps[i].Of = lists.At(record)
 		}
 	}
-	return slices.DeleteFunc(steps, func(s cell.Step) bool { return s.Number > dependency.MaxPoints })
+	return slices.DeleteFunc(steps, func(s trial.Step) bool { return s.Number > dependency.MaxPoints })
 }
 
 // chosenSteps returns a step for each chosen act, and for the COMMIT of each transaction that has a chosen act.
 // lacksWord has the keys of the steps that occur without a word of the record.
-func (b *Baseline) chosenSteps(acts []trace.Act, run string, record int, isChosen func(*trace.Act) bool) (steps []cell.Step, lacksWord map[string]bool) {
+func (b *Baseline) chosenSteps(acts []trace.Act, run string, record int, isChosen func(*trace.Act) bool) (steps []trial.Step, lacksWord map[string]bool) {
 	type connection struct{ dependency, id string }
-	lastInTxn := map[connection]cell.Step{} // the last chosen step of each open transaction
+	lastInTxn := map[connection]trial.Step{} // the last chosen step of each open transaction
 	lacksWord = map[string]bool{}
 	for n := range acts {
 		a := &acts[n]
@@ -242,7 +242,7 @@ func (b *Baseline) chosenSteps(acts []trace.Act, run string, record int, isChose
 }
 
 // limitRepeats sets Nth of each step, and keeps only the first few of equal steps, as in a loop.
-func limitRepeats(steps []cell.Step) (kept []cell.Step) {
+func limitRepeats(steps []trial.Step) (kept []trial.Step) {
 	seen := map[string]int{}
 	for _, s := range steps {
 		seen[s.Key()]++
@@ -274,7 +274,7 @@ func (b *Baseline) markSteps(kind int) {
 }
 
 // isSameCall reports whether a point and a step are the same call of the same process.
-func isSameCall(p dependency.Point, s cell.Step) bool {
+func isSameCall(p dependency.Point, s trial.Step) bool {
 	if p.Instance != s.Instance {
 		return false
 	}
@@ -290,7 +290,7 @@ func isSameCall(p dependency.Point, s cell.Step) bool {
 // isFirstIn reports whether the usual cells at the first Produce to a topic hit a record of a kind. The program may read any partition first.
 // So in each input partition, the first record that causes such a Produce must be of that kind.
 func (b *Baseline) isFirstIn(topic string, kind int) bool {
-	isToTopic := func(s cell.Step) bool { return s.Topic == topic }
+	isToTopic := func(s trial.Step) bool { return s.Topic == topic }
 	seen := map[trace.Partition]bool{}
 	for record, at := range b.UsualFed {
 		own := b.KindOf(record)
@@ -305,12 +305,12 @@ func (b *Baseline) isFirstIn(topic string, kind int) bool {
 		}
 		seen[at.Partition] = true
 	}
-	return slices.Index(b.Profile.Outputs, topic) < cell.MaxOwnCells // further topics get no usual cells of their own
+	return slices.Index(b.Profile.Outputs, topic) < trial.MaxOwnCells // further topics get no usual cells of their own
 }
 
 // commonWrites returns each write that both runs make between their first input and their first stop, apart from commits.
-func (b *Baseline) commonWrites(x, y *recording.Recording) []cell.Step {
-	writesIn := func(r *recording.Recording) (all []cell.Step, keys map[string]bool) {
+func (b *Baseline) commonWrites(x, y *recording.Recording) []trial.Step {
+	writesIn := func(r *recording.Recording) (all []trial.Step, keys map[string]bool) {
 		keys = map[string]bool{}
 		for _, a := range atWork(r.Acts) {
 			endsTxn := a.Txn == trace.Commits || a.Txn == trace.Aborts
@@ -326,7 +326,7 @@ func (b *Baseline) commonWrites(x, y *recording.Recording) []cell.Step {
 	}
 	all, _ := writesIn(x)
 	_, inOther := writesIn(y)
-	return lists.Filter(all, func(s cell.Step) bool { return inOther[s.Key()] })
+	return lists.Filter(all, func(s trial.Step) bool { return inOther[s.Key()] })
 }
 
 // atWork returns the acts from the first input or request until the first stop.
@@ -343,7 +343,7 @@ func atWork(acts []trace.Act) []trace.Act {
 }
 
 // otherWrites returns the calls that write without faults, and that belong to no kind, such as a write of collected rows on a timer.
-func (b *Baseline) otherWrites() []cell.Step {
+func (b *Baseline) otherWrites() []trial.Step {
 	lacksCells := map[string]bool{} // by the key of a step
 	for _, s := range b.Profile.Writes {
 		isAtStep := func(p dependency.Point) bool { return p.Shape == s.Shape && p.Instance == s.Instance }
@@ -357,7 +357,7 @@ func (b *Baseline) otherWrites() []cell.Step {
 			delete(lacksCells, s.Key())
 		}
 	}
-	return b.stepsIn(atWork(b.usualActs), b.Run, cell.AnyRecord, func(a *trace.Act) bool {
+	return b.stepsIn(atWork(b.usualActs), b.Run, trial.AnyRecord, func(a *trace.Act) bool {
 		s, _ := b.stepOf(a, b.Run)
 		isChosen := lacksCells[s.Key()]
 		delete(lacksCells, s.Key()) // choose each write only once
@@ -366,7 +366,7 @@ func (b *Baseline) otherWrites() []cell.Step {
 }
 
 // completeKind marks the steps of a relay, and adds the topics and tables that the kind's steps write to its sinks.
-func (b *Baseline) completeKind(k *cell.Kind) {
+func (b *Baseline) completeKind(k *trial.Kind) {
 	markRelay(k.Steps, PolledTables(&recording.Survey{Tables: b.Survey.Tables, Calls: b.Profile.Calls}))
 	k.Sinks = slices.Clone(k.Sinks)
 	for _, s := range k.Steps {
@@ -385,9 +385,9 @@ func (b *Baseline) completeKind(k *cell.Kind) {
 
 // markRelay sets IsRelays for the steps that send a stored row: a Produce, directly followed by a write to a polled table.
 // For example, in INSERT INTO outbox, Produce, UPDATE outbox, COMMIT, the last three steps are the relay's.
-func markRelay(steps []cell.Step, polled []string) {
-	isWritingCall := func(s cell.Step) bool { return !s.IsProduce() && s.Writes }
-	marksRow := func(s cell.Step) bool {
+func markRelay(steps []trial.Step, polled []string) {
+	isWritingCall := func(s trial.Step) bool { return !s.IsProduce() && s.Writes }
+	marksRow := func(s trial.Step) bool {
 		return isWritingCall(s) && slices.ContainsFunc(polled, func(table string) bool { return s.Access().Uses(phrase.UserName(table)) })
 	}
 	stored := slices.IndexFunc(steps, isWritingCall)

@@ -8,9 +8,9 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline/kinds"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trace"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 )
 
 func actFor(kind trace.Kind, writes bool, inputs ...int) trace.Act {
@@ -57,14 +57,14 @@ func TestWrittenOnlyInProbe(t *testing.T) {
 		"the trace is truncated":             {make([]trace.Act, trace.MaxActs), nil, false},
 	} {
 		b := &Baseline{usualActs: c.usual}
-		if got := b.isWrittenOnlyInProbe(write, cell.Kind{Record: 5, Sinks: c.sinks}); got != c.want {
+		if got := b.isWrittenOnlyInProbe(write, trial.Kind{Record: 5, Sinks: c.sinks}); got != c.want {
 			t.Errorf("%s: got %v", name, got)
 		}
 	}
 }
 
 func TestPollIsNoCallForInput(t *testing.T) {
-	b := &Baseline{Profile: cell.Profile{Calls: []cell.Calls{{Dependency: "DATABASE_URL", Idle: []dependency.Call{{Shape: "select outbox"}}}}}}
+	b := &Baseline{Profile: trial.Profile{Calls: []trial.Calls{{Dependency: "DATABASE_URL", Idle: []dependency.Call{{Shape: "select outbox"}}}}}}
 	for name, want := range map[string]bool{"DATABASE_URL": false, "OTHER_URL": true} {
 		if got := b.isCallForInput(&trace.Act{Event: trace.Event{Dependency: name}, Shape: "select outbox"}); got != want {
 			t.Errorf("the call to %s: got %v", name, got)
@@ -74,14 +74,14 @@ func TestPollIsNoCallForInput(t *testing.T) {
 
 func TestRepeatedSteps(t *testing.T) {
 	for name, c := range map[string]struct {
-		step cell.Step
+		step trial.Step
 		want int
 	}{
-		"a Produce": {cell.ProduceStep("invoices", 0), 1},
-		"a commit":  {cell.Step{Dependency: "DATABASE_URL", Point: dependency.Point{Shape: "commit", EndOf: "insert"}}, 1},
-		"a call":    {cell.Step{Dependency: "DATABASE_URL", Point: dependency.Point{Shape: "insert"}}, dependency.MaxPointsOfShape},
+		"a Produce": {trial.ProduceStep("invoices", 0), 1},
+		"a commit":  {trial.Step{Dependency: "DATABASE_URL", Point: dependency.Point{Shape: "commit", EndOf: "insert"}}, 1},
+		"a call":    {trial.Step{Dependency: "DATABASE_URL", Point: dependency.Point{Shape: "insert"}}, dependency.MaxPointsOfShape},
 	} {
-		if got := limitRepeats(slices.Repeat([]cell.Step{c.step}, 20)); len(got) != c.want {
+		if got := limitRepeats(slices.Repeat([]trial.Step{c.step}, 20)); len(got) != c.want {
 			t.Errorf("%s in a loop gives %d steps, want %d", name, len(got), c.want)
 		}
 	}
@@ -99,7 +99,7 @@ func TestSameCall(t *testing.T) {
 		"another shape":   {insert, dependency.Point{Shape: "update", Instance: 1}, false},
 		"two commits":     {commit, dependency.Point{Shape: "commit after insert", Instance: 1, EndOf: "insert"}, true},
 	} {
-		if got := isSameCall(c.point, cell.Step{Point: c.step}); got != c.want {
+		if got := isSameCall(c.point, trial.Step{Point: c.step}); got != c.want {
 			t.Errorf("%s: got %v", name, got)
 		}
 	}
@@ -107,7 +107,7 @@ func TestSameCall(t *testing.T) {
 
 // The kinds 0 and 1 write invoices, and kind 2 does not.
 func TestKindOfFirstProduce(t *testing.T) {
-	invoice := cell.Kind{Steps: []cell.Step{cell.ProduceStep("invoices", 0)}}
+	invoice := trial.Kind{Steps: []trial.Step{trial.ProduceStep("invoices", 0)}}
 	for name, c := range map[string]struct {
 		kinds, partitions []int // of each record
 		want              bool  // for kind 0
@@ -117,7 +117,7 @@ func TestKindOfFirstProduce(t *testing.T) {
 		"records without a Produce precede": {[]int{kinds.None, 2, 0, 1}, []int{0, 0, 0, 0}, true},
 		"another kind begins a partition":   {[]int{0, 1}, []int{0, 1}, false},
 	} {
-		b := &Baseline{kindOf: c.kinds, Profile: cell.Profile{Kinds: []cell.Kind{invoice, invoice, {}}, Outputs: []string{"invoices"}}}
+		b := &Baseline{kindOf: c.kinds, Profile: trial.Profile{Kinds: []trial.Kind{invoice, invoice, {}}, Outputs: []string{"invoices"}}}
 		for _, p := range c.partitions {
 			b.UsualFed = append(b.UsualFed, trace.Location{Partition: trace.Partition{Partition: int32(p)}})
 		}
@@ -128,19 +128,19 @@ func TestKindOfFirstProduce(t *testing.T) {
 }
 
 func TestStepsOfRelay(t *testing.T) {
-	write := func(text string, inTxn bool) cell.Step {
-		return cell.Step{Dependency: "DATABASE_URL", Point: dependency.Point{Text: text, SQL: summaryOf(text), Writes: true, InTxn: inTxn}}
+	write := func(text string, inTxn bool) trial.Step {
+		return trial.Step{Dependency: "DATABASE_URL", Point: dependency.Point{Text: text, SQL: summaryOf(text), Writes: true, InTxn: inTxn}}
 	}
-	store, send, mark := write("INSERT INTO outbox VALUES ($1)", false), cell.ProduceStep("invoices", 0), write("UPDATE outbox SET sent = true", true)
+	store, send, mark := write("INSERT INTO outbox VALUES ($1)", false), trial.ProduceStep("invoices", 0), write("UPDATE outbox SET sent = true", true)
 	commit, book := write("COMMIT", false), write("INSERT INTO ledger VALUES ($1)", false)
 	for name, c := range map[string]struct {
-		steps []cell.Step
+		steps []trial.Step
 		want  []int
 	}{
-		"a relay":                    {[]cell.Step{store, send, mark, commit, book}, []int{1, 2, 3}},
-		"a send before any write":    {[]cell.Step{send, mark, commit}, nil},
-		"a write to another table":   {[]cell.Step{store, send, book}, nil},
-		"a mark that follows a call": {[]cell.Step{store, book, mark, commit}, nil},
+		"a relay":                    {[]trial.Step{store, send, mark, commit, book}, []int{1, 2, 3}},
+		"a send before any write":    {[]trial.Step{send, mark, commit}, nil},
+		"a write to another table":   {[]trial.Step{store, send, book}, nil},
+		"a mark that follows a call": {[]trial.Step{store, book, mark, commit}, nil},
 	} {
 		markRelay(c.steps, []string{compare.TableSink.Named("outbox")})
 		var got []int

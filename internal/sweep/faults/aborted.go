@@ -1,12 +1,13 @@
 package faults
 
 import (
+	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline/shortfall"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge/cause"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 )
 
@@ -15,12 +16,12 @@ const faultAborted = "aborted"
 // abortedFault writes one input record only in an aborted transaction.
 var abortedFault = &Fault{
 	Name: faultAborted, Class: cell.ClassBadInput, Moment: "an input record was in an aborted transaction", Tried: "an input record in an aborted transaction",
-	OnRequest: func(*cell.Profile) bool { return true }, // Java's consumer reads aborted records by default
-	Cells: func(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
+	OnRequest: func(*trial.Profile) bool { return true }, // Java's consumer reads aborted records by default
+	Cells: func(profile *trial.Profile) ([]trial.Trial, []trial.Untried) {
 		if profile.Records == 0 {
 			return nil, nil
 		}
-		return cell.Scripted("input", cell.Before, faultAborted), nil
+		return trial.Scripted("input", cell.Before, faultAborted), nil
 	},
 	Script: func(p *play.Player) {
 		p.Begin()

@@ -3,11 +3,11 @@ package faults
 import (
 	"slices"
 
-	"github.com/fencepostmq/fencepost/internal/ended"
+	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline/shortfall"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 	"github.com/fencepostmq/fencepost/internal/sweep/play/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/program/pace"
@@ -20,11 +20,11 @@ const faultAhead = "ahead"
 var aheadFault = &Fault{
 	Name: faultAhead, Class: cell.ClassStop, Verb: "was", Moment: "killed at a commit that was ahead of the outputs", Tried: commitsAhead, Script: playAhead, Lenient: always, Breaks: losses,
 	Applies: readsInBatches,
-	Cells: func(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
+	Cells: func(profile *trial.Profile) ([]trial.Trial, []trial.Untried) {
 		if why := whyNotAhead(profile); why != nil {
 			return nil, why
 		}
-		return []cell.Trial{cell.NewTarget("offset_commit", "", 1).Trial(cell.After, faultAhead, cell.Hold, ended.FirstRequest)}, nil
+		return []trial.Trial{trial.NewTarget("offset_commit", "", 1).Trial(cell.After, faultAhead, trial.Hold, cell.FirstRequest)}, nil
 	},
 }
 
@@ -32,15 +32,15 @@ const commitsAhead = "a kill at a commit that is ahead of the outputs"
 
 // readsInBatches reports whether a process is a consumer in a service. In an application each record comes alone, so the plain kill
 // after its commit finds the same bugs.
-func readsInBatches(profile *cell.Profile) bool { return profile.Reads() && profile.Request == nil }
+func readsInBatches(profile *trial.Profile) bool { return profile.Reads() && profile.Request == nil }
 
 // whyNotAhead returns why no cell looks for commits that are ahead of the outputs, or nil.
-func whyNotAhead(profile *cell.Profile) []cell.Untried {
+func whyNotAhead(profile *trial.Profile) []trial.Untried {
 	switch {
 	case profile.Records == 0 || profile.Commits == 0:
-		return cell.NotTried(commitsAhead, whyNoCommit(profile), "")
+		return trial.NotTried(commitsAhead, whyNoCommit(profile), "")
 	case !profile.HasWords && profile.Overwritten == nil:
-		return cell.NotTried(commitsAhead, cell.NoWords, "")
+		return trial.NotTried(commitsAhead, trial.NoWords, "")
 	}
 	return nil
 }

@@ -1,7 +1,8 @@
 package faults
 
 import (
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
+	"github.com/fencepostmq/fencepost/internal/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 	"github.com/fencepostmq/fencepost/internal/sweep/program/pace"
 )
@@ -13,11 +14,11 @@ const faultAlone = "alone"
 var aloneFault = &Fault{
 	Name: faultAlone, Class: cell.ClassStop, Verb: "was", Moment: "killed at the commit of a record that came alone", Tried: "a kill at the commit of a single record", Untried: commitsAhead,
 	Slow: true, Lenient: always, Breaks: losses, Applies: readsInBatches,
-	Cells: func(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
+	Cells: func(profile *trial.Profile) ([]trial.Trial, []trial.Untried) {
 		if why := whyNotAhead(profile); why != nil {
 			return nil, why
 		}
-		return cell.Scripted("offset_commit", cell.After, faultAlone), nil
+		return trial.Scripted("offset_commit", cell.After, faultAlone), nil
 	},
 	Script: func(p *play.Player) {
 		s, input := p.Stage, p.Base.Profile.Leading

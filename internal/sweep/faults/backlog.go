@@ -1,9 +1,10 @@
 package faults
 
 import (
+	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge/cause"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trace"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 )
 
@@ -13,14 +14,14 @@ const FaultBacklog = "backlog"
 var backlogFault = &Fault{
 	Name: FaultBacklog, Class: cell.ClassStop, Moment: "input was waiting before the first start", Tried: "a backlog",
 	// Where a share group begins is a config of the user's cluster, which the service cannot set.
-	OnRequest: (*cell.Profile).IsShareConsumer,
+	OnRequest: (*trial.Profile).IsShareConsumer,
 	Lenient:   isInApplication, Breaks: damage,
-	AtRequest: &AtRequest{Moment: "a record was waiting for " + cell.TheProcess + ", whose group had no commit yet", Cells: backlogAtRequest, Before: (*play.RequestPlayer).KeepDown},
-	Cells: func(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
+	AtRequest: &AtRequest{Moment: "a record was waiting for " + trial.TheProcess + ", whose group had no commit yet", Cells: backlogAtRequest, Before: (*play.RequestPlayer).KeepDown},
+	Cells: func(profile *trial.Profile) ([]trial.Trial, []trial.Untried) {
 		if profile.Records == 0 {
-			return nil, cell.NotTried("a backlog", cell.NoInput, "")
+			return nil, trial.NotTried("a backlog", trial.NoInput, "")
 		}
-		return cell.Scripted("start", cell.Before, FaultBacklog), nil
+		return trial.Scripted("start", cell.Before, FaultBacklog), nil
 	},
 	Script: func(p *play.Player) {
 		p.Stage.Input.Feed(p.Spec.Input.Thirds(1))

@@ -4,11 +4,12 @@ import (
 	"bytes"
 	"slices"
 
+	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline/shortfall"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge/cause"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 	"github.com/fencepostmq/fencepost/internal/sweep/program/lifecycle"
 	"github.com/fencepostmq/fencepost/internal/sweep/program/pace"
@@ -29,16 +30,16 @@ func badInputFault(name string, value []byte) *Fault {
 	return &Fault{
 		Name: name, Moment: "the input had " + what, Tried: "bad input", Class: cell.ClassBadInput,
 		Aim: shortfall.Aim{Goal: pace.PastBadRecord, Compare: lostByWords}, Slow: true, Lenient: always, Breaks: losses, TestsRetries: true,
-		AtRequest: &AtRequest{Moment: cell.TheProcess + " got " + what + " before a good one", Cells: badRecordCells(name), Before: func(q *play.RequestPlayer) { q.InjectBad(value) }},
-		Cells: func(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
+		AtRequest: &AtRequest{Moment: trial.TheProcess + " got " + what + " before a good one", Cells: badRecordCells(name), Before: func(q *play.RequestPlayer) { q.InjectBad(value) }},
+		Cells: func(profile *trial.Profile) ([]trial.Trial, []trial.Untried) {
 			switch {
 			case profile.Records == 0:
-				return nil, cell.NotTried("bad input", cell.NoInput, "")
+				return nil, trial.NotTried("bad input", trial.NoInput, "")
 			case profile.Overwritten != nil: // the snapshots show a loss
 			case profile.HasTotals:
-				return nil, cell.NotTried("bad input", "an aggregate or a count may change with one more record", "")
+				return nil, trial.NotTried("bad input", "an aggregate or a count may change with one more record", "")
 			}
-			return cell.Scripted("input", cell.Before, name), nil
+			return trial.Scripted("input", cell.Before, name), nil
 		},
 		Script: func(p *play.Player) {
 			next, end := placeOfBadRecord(p.Base, 1)

@@ -3,9 +3,10 @@ package faults
 import (
 	"slices"
 
+	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/ended"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge/cause"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 	"github.com/fencepostmq/fencepost/internal/sweep/play/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/program/pace"
@@ -16,19 +17,19 @@ import (
 const failedWrites = "writes that fail or lose their response"
 
 var fatalFault = &Fault{
-	Name: cell.Fatal, Class: cell.ClassFailure, Needs: cell.NeedsWrite, Verb: "met", Moment: "a fatal error {}", Tried: failedWrites, Applies: produces, Script: playAbortingRule,
-	AtRequest: &AtRequest{Moment: "a Produce of " + cell.TheProcess + " got a fatal error", Cells: cell.AtProduce(cell.NewHit(cell.Before, cell.Fatal, cell.Action(ended.FatalError.Produce), cell.FirstAttempt))},
-	Cells: func(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
-		action := cell.Action(ended.FatalError.Produce)
+	Name: cell.Fatal, Class: cell.ClassFailure, Needs: trial.NeedsWrite, Verb: "met", Moment: "a fatal error {}", Tried: failedWrites, Applies: produces, Script: playAbortingRule,
+	AtRequest: &AtRequest{Moment: "a Produce of " + trial.TheProcess + " got a fatal error", Cells: trial.AtProduce(trial.NewHit(cell.Before, cell.Fatal, trial.Action(ended.FatalError.Produce), trial.FirstAttempt))},
+	Cells: func(profile *trial.Profile) ([]trial.Trial, []trial.Untried) {
+		action := trial.Action(ended.FatalError.Produce)
 		return append(profile.Trials(profile.ProduceTarget(), cell.Before, cell.Fatal, action), profile.InEachTopic(cell.Fatal, action)...), nil
 	},
 }
 
 var disconnectFault = &Fault{
-	Name: cell.Disconnect, Class: cell.ClassFailure, Needs: cell.NeedsWrite, Verb: "met", Moment: "a disconnect {}", Tried: failedWrites, Applies: produces, Script: playRule,
-	AtRequest: &AtRequest{Moment: cell.TheProcess + " lost the response to a Produce", Cells: cell.AtProduce(cell.NewHit(cell.After, cell.Disconnect, "disconnect", cell.FirstAttempt))},
-	Cells: func(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
-		at := func(t cell.Target, phase string) []cell.Trial {
+	Name: cell.Disconnect, Class: cell.ClassFailure, Needs: trial.NeedsWrite, Verb: "met", Moment: "a disconnect {}", Tried: failedWrites, Applies: produces, Script: playRule,
+	AtRequest: &AtRequest{Moment: trial.TheProcess + " lost the response to a Produce", Cells: trial.AtProduce(trial.NewHit(cell.After, cell.Disconnect, "disconnect", trial.FirstAttempt))},
+	Cells: func(profile *trial.Profile) ([]trial.Trial, []trial.Untried) {
+		at := func(t trial.Target, phase string) []trial.Trial {
 			return profile.Trials(t, phase, cell.Disconnect, "disconnect")
 		}
 		return slices.Concat(at(profile.AcknowledgeTarget(), cell.Before), at(profile.AcknowledgeTarget(), cell.After), at(profile.ProduceTarget(), cell.After)), nil
@@ -36,11 +37,11 @@ var disconnectFault = &Fault{
 }
 
 var outageFault = &Fault{
-	Name: cell.Outage, Class: cell.ClassFailure, Needs: cell.NeedsWrite, Moment: "the partitions had no leader for 3 s", Tried: failedWrites, Script: playRule, Slow: true,
+	Name: cell.Outage, Class: cell.ClassFailure, Needs: trial.NeedsWrite, Moment: "the partitions had no leader for 3 s", Tried: failedWrites, Script: playRule, Slow: true,
 	Applies:   produces,
-	AtRequest: &AtRequest{Moment: cell.TheProcess + " found no leader for 3 s", Cells: cell.AtProduce(cell.NewHit(cell.Before, cell.Outage, ended.OutageAction, ended.OutageLength))},
-	Cells: func(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
-		return profile.Trials(cell.NewTarget("produce", cell.TopicCondition(profile.Outputs)+ended.OutageLength, min(1, profile.Produces)), cell.Before, cell.Outage, ended.OutageAction), nil
+	AtRequest: &AtRequest{Moment: trial.TheProcess + " found no leader for 3 s", Cells: trial.AtProduce(trial.NewHit(cell.Before, cell.Outage, ended.OutageAction, ended.OutageLength))},
+	Cells: func(profile *trial.Profile) ([]trial.Trial, []trial.Untried) {
+		return profile.Trials(trial.NewTarget("produce", trial.TopicCondition(profile.Outputs)+ended.OutageLength, min(1, profile.Produces)), cell.Before, cell.Outage, ended.OutageAction), nil
 	},
 }
 
@@ -50,22 +51,22 @@ const (
 )
 
 var loseFault = &Fault{
-	Name: cell.Lose, Class: cell.ClassFailure, Needs: cell.NeedsWrite, Moment: "a leader crashed before its followers had a batch", Tried: FailedBrokers, Script: playRule,
+	Name: cell.Lose, Class: cell.ClassFailure, Needs: trial.NeedsWrite, Moment: "a leader crashed before its followers had a batch", Tried: FailedBrokers, Script: playRule,
 	Applies: produces,
 	AtRequest: &AtRequest{
-		Moment: "a leader crashed before its followers had a batch of " + cell.TheProcess,
-		Cells: func(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
+		Moment: "a leader crashed before its followers had a batch of " + trial.TheProcess,
+		Cells: func(profile *trial.Profile) ([]trial.Trial, []trial.Untried) {
 			if !ended.CanLose(profile.Workload) {
 				return nil, whyOneBroker(profile, lostBatch, true)
 			}
-			return profile.HitProduces(cell.NewHit(cell.After, cell.Lose, ended.LoseAction, cell.FirstAttempt)), nil
+			return profile.HitProduces(trial.NewHit(cell.After, cell.Lose, ended.LoseAction, trial.FirstAttempt)), nil
 		},
 	},
-	Cells: func(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
+	Cells: func(profile *trial.Profile) ([]trial.Trial, []trial.Untried) {
 		if !ended.CanLose(profile.Workload) {
 			return nil, whyOneBroker(profile, lostBatch, true)
 		}
-		return profile.Trials(cell.NewTarget("produce", profile.ProduceTarget().Conditions, 1), cell.After, cell.Lose, ended.LoseAction), nil
+		return profile.Trials(trial.NewTarget("produce", profile.ProduceTarget().Conditions, 1), cell.After, cell.Lose, ended.LoseAction), nil
 	},
 	Cause: func(e *cause.Evidence) *cause.Cause {
 		if !e.IsLoss() || e.FailedBefore() {
@@ -76,31 +77,31 @@ var loseFault = &Fault{
 }
 
 var crashFault = &Fault{
-	Name: cell.Crash, Class: cell.ClassFailure, Needs: cell.NeedsWrite, Moment: "a broker crashed {}", Tried: FailedBrokers, Applies: writesToBroker, Script: playRule,
+	Name: cell.Crash, Class: cell.ClassFailure, Needs: trial.NeedsWrite, Moment: "a broker crashed {}", Tried: FailedBrokers, Applies: writesToBroker, Script: playRule,
 	AtRequest: &AtRequest{
-		Moment: "a broker crashed {} of " + cell.TheProcess,
-		Cells: func(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
+		Moment: "a broker crashed {} of " + trial.TheProcess,
+		Cells: func(profile *trial.Profile) ([]trial.Trial, []trial.Untried) {
 			if profile.Brokers <= 1 {
 				return nil, whyOneBroker(profile, FailedBrokers, false)
 			}
-			return profile.HitProduces(cell.NewHit(cell.After, cell.Crash, ended.CrashAction, cell.FirstAttempt)), nil
+			return profile.HitProduces(trial.NewHit(cell.After, cell.Crash, ended.CrashAction, trial.FirstAttempt)), nil
 		},
 	},
-	Cells: func(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
-		targets := append([]cell.Target{profile.ProduceTarget()}, profile.CommitTargets()...)
+	Cells: func(profile *trial.Profile) ([]trial.Trial, []trial.Untried) {
+		targets := append([]trial.Target{profile.ProduceTarget()}, profile.CommitTargets()...)
 		return atCluster(profile, cell.Crash, targets...), whyOneBroker(profile, FailedBrokers, false)
 	},
 }
 
 // atCluster returns the cells of a fault that needs several brokers.
 // It returns none if the cluster does not allow the fault. A crash or a move has the same action at a coordinator as at a Produce.
-func atCluster(profile *cell.Profile, name string, targets ...cell.Target) (all []cell.Trial) {
+func atCluster(profile *trial.Profile, name string, targets ...trial.Target) (all []trial.Trial) {
 	for _, f := range ended.ClusterFaults(profile.Workload, ended.Lengths{}) {
 		if f.Name != name {
 			continue
 		}
 		for _, t := range targets {
-			all = append(all, profile.Trials(t, cell.After, name, cell.Action(f.Produce))...)
+			all = append(all, profile.Trials(t, cell.After, name, trial.Action(f.Produce))...)
 		}
 	}
 	return all

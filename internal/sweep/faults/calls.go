@@ -4,9 +4,10 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge/cause"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 	"github.com/fencepostmq/fencepost/internal/sweep/program/pace"
 )
@@ -14,43 +15,43 @@ import (
 // The faults of this file hit a call to a dependency. So do kill, pause and overtaken.
 
 var cutFault = &Fault{
-	Name: string(dependency.Cut), Class: cell.ClassFailure, Needs: cell.NeedsWrite, Moment: "the connection was cut {}", Script: playCall,
+	Name: string(dependency.Cut), Class: cell.ClassFailure, Needs: trial.NeedsWrite, Moment: "the connection was cut {}", Script: playCall,
 	Lenient: isAtStream, Breaks: damage, Untried: "calls that fail", Applies: writesToDependency,
 	AtRequest: &AtRequest{
-		Moment: "the connection of " + cell.TheProcess + " was cut {}",
-		Cells: func(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
+		Moment: "the connection of " + trial.TheProcess + " was cut {}",
+		Cells: func(profile *trial.Profile) ([]trial.Trial, []trial.Untried) {
 			const cut = dependency.Cut
-			all := profile.HitCalls(cell.AnyCall, cell.NewHit(cell.Before, string(cut), cell.Action(cut), ""), cell.NewHit(cell.After, string(cut), cell.Action(cut), ""))
+			all := profile.HitCalls(trial.AnyCall, trial.NewHit(cell.Before, string(cut), trial.Action(cut), ""), trial.NewHit(cell.After, string(cut), trial.Action(cut), ""))
 			return append(all, streamCells(profile)...), nil
 		},
 	},
-	Cells: func(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
+	Cells: func(profile *trial.Profile) ([]trial.Trial, []trial.Untried) {
 		const cut = dependency.Cut
-		var none []cell.Untried
+		var none []trial.Untried
 		for _, c := range profile.Calls {
-			isCalled := slices.ContainsFunc(profile.Kinds, func(k cell.Kind) bool { return cell.PointsAt(k.Steps, c.Dependency) != nil })
+			isCalled := slices.ContainsFunc(profile.Kinds, func(k trial.Kind) bool { return trial.PointsAt(k.Steps, c.Dependency) != nil })
 			if len(c.Points) == 0 && !isCalled && !dependency.HidesCalls(c.Obstacle) {
 				why := cmp.Or(c.Obstacle, "the records that were fed alone have caused no call to it")
-				none = append(none, cell.Untried{What: "faults at " + c.Dependency, Why: why})
+				none = append(none, trial.Untried{What: "faults at " + c.Dependency, Why: why})
 			}
 		}
-		before, after := profile.AtCalls(cell.Before, string(cut), cell.Action(cut), cell.AnyCall), profile.AtCalls(cell.After, string(cut), cell.Action(cut), cell.AnyCall)
+		before, after := profile.AtCalls(cell.Before, string(cut), trial.Action(cut), trial.AnyCall), profile.AtCalls(cell.After, string(cut), trial.Action(cut), trial.AnyCall)
 		return slices.Concat(before, after, streamCells(profile)), none
 	},
 }
 
 var unavailableFault = &Fault{
-	Name: string(dependency.Unavailable), Class: cell.ClassFailure, Needs: cell.NeedsWrite, Verb: "met", Moment: "status 503 {}", Script: playCall,
+	Name: string(dependency.Unavailable), Class: cell.ClassFailure, Needs: trial.NeedsWrite, Verb: "met", Moment: "status 503 {}", Script: playCall,
 	Applies: never, // it has a cell wherever an HTTP call is cut
 	AtRequest: &AtRequest{
-		Moment: cell.TheProcess + " got status 503 {}",
-		Cells: func(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
-			return profile.HitCalls(cell.IsHTTP, cell.NewHit(cell.Before, string(dependency.Unavailable), cell.Action(dependency.Unavailable), "")), nil
+		Moment: trial.TheProcess + " got status 503 {}",
+		Cells: func(profile *trial.Profile) ([]trial.Trial, []trial.Untried) {
+			return profile.HitCalls(trial.IsHTTP, trial.NewHit(cell.Before, string(dependency.Unavailable), trial.Action(dependency.Unavailable), "")), nil
 		},
 	},
-	Cells: func(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
+	Cells: func(profile *trial.Profile) ([]trial.Trial, []trial.Untried) {
 		const status = dependency.Unavailable
-		return profile.AtCalls(cell.Before, string(status), cell.Action(status), cell.IsHTTP), nil
+		return profile.AtCalls(cell.Before, string(status), trial.Action(status), trial.IsHTTP), nil
 	},
 }
 
@@ -64,7 +65,7 @@ func playCall(p *play.Player) {
 
 // hasCall reports whether the process of a profile makes a matching call that can get a fault in a phase.
 // The phase matters only for the schema registry, which gets no fault after a call.
-func hasCall(profile *cell.Profile, phase string, matches func(*cell.Calls, dependency.Point) bool) bool {
+func hasCall(profile *trial.Profile, phase string, matches func(*trial.Calls, dependency.Point) bool) bool {
 	const noFault, noAction = "", ""
 	return profile.AtCalls(phase, noFault, noAction, matches) != nil
 }

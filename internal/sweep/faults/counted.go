@@ -1,7 +1,7 @@
 package faults
 
 import (
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
+	"github.com/fencepostmq/fencepost/internal/cell"
 )
 
 // This file names the faults in a short count of what was tried, such as: 5 kills, SIGTERM and 2 bad records.

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
+	"github.com/fencepostmq/fencepost/internal/cell"
 )
 
 func TestEachFaultHasANoun(t *testing.T) {

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/lists"
 	"github.com/fencepostmq/fencepost/internal/readback"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
@@ -15,8 +16,8 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/compare/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge/cause"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 	"github.com/fencepostmq/fencepost/internal/sweep/program/pace"
 )
@@ -26,11 +27,11 @@ var deadLetterFault = &Fault{
 	Name: cell.DeadLetter, Class: cell.ClassFailure, Moment: "the write of a dead letter failed", Tried: "a dead letter that fails",
 	Lenient: always, Script: playDeadLetter, Judge: judgeDeadLetter, Follows: hasNewDeadLetters,
 	Aim: shortfall.Aim{Goal: pace.PastBadRecord, Compare: func(*baseline.Baseline, compare.Run) []compare.Finding { return nil }},
-	Cells: func(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
+	Cells: func(profile *trial.Profile) ([]trial.Trial, []trial.Untried) {
 		if bad, why := garbageFault.Cells(profile); bad == nil {
 			return nil, why
 		}
-		return cell.Scripted("input", cell.Before, cell.DeadLetter), nil
+		return trial.Scripted("input", cell.Before, cell.DeadLetter), nil
 	},
 }
 

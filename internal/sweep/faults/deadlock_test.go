@@ -6,7 +6,7 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency/access"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 )
 
 func TestDeadlockCell(t *testing.T) {
@@ -18,14 +18,14 @@ func TestDeadlockCell(t *testing.T) {
 		"call":                              "a deadlock is not tried",
 		"select":                            "",
 	} {
-		calls := cell.Calls{Dependency: "DB"}
+		calls := trial.Calls{Dependency: "DB"}
 		for word := range strings.FieldsSeq(verbs) {
 			verb := strings.ToLower(word)
 			calls.Points = append(calls.Points, dependency.Point{
 				SQL: &access.Summary{Statements: []access.Statement{{Verb: verb}}}, InTxn: verb != word, Writes: verb != "select" && verb != "begin",
 			})
 		}
-		trials, untried := deadlockCells(&cell.Profile{Calls: []cell.Calls{calls}})
+		trials, untried := deadlockCells(&trial.Profile{Calls: []trial.Calls{calls}})
 		got := ""
 		for _, trial := range trials {
 			got += trial.Name()

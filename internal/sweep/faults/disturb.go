@@ -1,9 +1,10 @@
 package faults
 
 import (
+	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge/cause"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trace"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 	"github.com/fencepostmq/fencepost/internal/sweep/play/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/program/pace"
@@ -15,16 +16,18 @@ const faultDisturb = "disturb"
 // a token may be in a cache.
 var disturbFault = &Fault{
 	Name: faultDisturb, Class: cell.ClassFailure, Moment: "--disturb broke a dependency", Tried: "--disturb", Script: playDisturb,
-	Applies: func(profile *cell.Profile) bool { return profile.Disturbs && profile.Request != nil && profile.Reads() },
+	Applies: func(profile *trial.Profile) bool {
+		return profile.Disturbs && profile.Request != nil && profile.Reads()
+	},
 	Lenient: func(c cell.Cell) bool { return c.API == "start" }, Breaks: damage,
-	Cells: func(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
+	Cells: func(profile *trial.Profile) ([]trial.Trial, []trial.Untried) {
 		switch {
 		case !profile.Disturbs:
 			return nil, nil
 		case profile.Records == 0:
-			return cell.Scripted("input", cell.Before, faultDisturb), nil
+			return trial.Scripted("input", cell.Before, faultDisturb), nil
 		}
-		return append(cell.Scripted("input", cell.Before, faultDisturb), cell.Scripted("start", cell.Before, faultDisturb)...), nil
+		return append(trial.Scripted("input", cell.Before, faultDisturb), trial.Scripted("start", cell.Before, faultDisturb)...), nil
 	},
 	Cause: func(e *cause.Evidence) *cause.Cause {
 		if !isCommittedPastFailure(e) {

@@ -1,8 +1,9 @@
 package faults
 
 import (
+	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge/cause"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 )
 
 // With the faults of this file, the commit of a transaction fails or seems to.
@@ -13,7 +14,7 @@ const (
 )
 
 // unknownError is what Kafka returns after an unexpected exception.
-const unknownError cell.Action = "error UNKNOWN_SERVER_ERROR"
+const unknownError trial.Action = "error UNKNOWN_SERVER_ERROR"
 
 var (
 	// Kafka reports any exception of the append to its transaction log with this code, and does not take the append back.
@@ -33,18 +34,18 @@ var (
 )
 
 // endTxnFault completes a fault that hits an EndTxn.
-func endTxnFault(phase string, action cell.Action, f Fault) *Fault {
-	f.Class, f.Needs, f.Lenient, f.Breaks = cell.ClassFailure, cell.NeedsWrite, always, damage
+func endTxnFault(phase string, action trial.Action, f Fault) *Fault {
+	f.Class, f.Needs, f.Lenient, f.Breaks = cell.ClassFailure, trial.NeedsWrite, always, damage
 	f.Owns = func(c cell.Cell) bool { return c.API == "end_txn" && c.Phase == phase }
-	f.Applies = func(profile *cell.Profile) bool { return profile.TxnEnds > 0 }
-	f.Cells = func(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
-		return profile.Trials(cell.NewTarget("end_txn", "", profile.TxnEnds), phase, f.Name, action), nil
+	f.Applies = func(profile *trial.Profile) bool { return profile.TxnEnds > 0 }
+	f.Cells = func(profile *trial.Profile) ([]trial.Trial, []trial.Untried) {
+		return profile.Trials(trial.NewTarget("end_txn", "", profile.TxnEnds), phase, f.Name, action), nil
 	}
-	f.AtRequest = &AtRequest{Cells: func(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
+	f.AtRequest = &AtRequest{Cells: func(profile *trial.Profile) ([]trial.Trial, []trial.Untried) {
 		if profile.TxnEnds == 0 {
 			return nil, nil
 		}
-		return []cell.Trial{profile.Request.Trial(profile.Request.Route, cell.NewHit(phase, f.Name, action, ""), cell.Point{Requests: "end_txn"})}, nil
+		return []trial.Trial{profile.Request.Trial(profile.Request.Route, trial.NewHit(phase, f.Name, action, ""), trial.Point{Requests: "end_txn"})}, nil
 	}}
 	return &f
 }

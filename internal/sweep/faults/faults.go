@@ -6,17 +6,17 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/fencepostmq/fencepost/internal/ended"
+	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline/shortfall"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge/cause"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/story"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 )
 
@@ -87,14 +87,14 @@ type Fault struct {
 
 	// Applies reports whether a process does what the fault is about. If it is nil, each consumer does. Such a process gets a cell, or else
 	// the report lists the fault as not tried.
-	Applies func(*cell.Profile) bool
+	Applies func(*trial.Profile) bool
 	// Needs is what a process must have to get any cell.
-	Needs cell.Need
+	Needs trial.Need
 	// AtRequest is how the fault meets an application. It is nil if the fault needs the offsets of an input.
 	AtRequest *AtRequest
 
 	// Cells returns the cells of a process in a service, and what does not apply to it. It is nil if the fault needs a request.
-	Cells  func(*cell.Profile) ([]cell.Trial, []cell.Untried)
+	Cells  func(*trial.Profile) ([]trial.Trial, []trial.Untried)
 	Script func(*play.Player)
 	// Cause returns the cause of a finding, if the recording shows one that is special to this fault. It may be nil.
 	Cause func(*cause.Evidence) *cause.Cause
@@ -118,7 +118,7 @@ type Fault struct {
 	// TestsRetries says that a cell finds the mistakes of a program that has learned to retry, such as retrying a bad record for ever.
 	TestsRetries bool
 	// OnRequest reports whether the cells run only if a pattern names the fault. It may be nil.
-	OnRequest func(*cell.Profile) bool
+	OnRequest func(*trial.Profile) bool
 	// Follows reports whether the run of another cell calls for the cells of this fault. Only then do they run, after all others, unless a
 	// pattern names the fault. Of its cells at a dependency, the first runs whose call that run has hit. It may be nil.
 	Follows func(*recording.Recording, *baseline.Baseline) bool
@@ -131,12 +131,12 @@ type Fault struct {
 // An AtRequest is the part of a Fault that differs if requests are the input.
 type AtRequest struct {
 	Moment, Tried  string // if they are "", those of the fault
-	Cells          func(*cell.Profile) ([]cell.Trial, []cell.Untried)
+	Cells          func(*trial.Profile) ([]trial.Trial, []trial.Untried)
 	Before, AtTrap func(*play.RequestPlayer) // see play.Requests
 }
 
 // cells returns the cells of one process.
-func (f *Fault) cells(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
+func (f *Fault) cells(profile *trial.Profile) ([]trial.Trial, []trial.Untried) {
 	switch {
 	case !profile.Has(f.Needs):
 		return nil, nil
@@ -159,11 +159,11 @@ var endedFaults = []*Fault{
 	{Name: cell.Retriable, Class: cell.ClassFailure, Verb: "met", Moment: "a retriable error {}", Tried: failedWrites},
 	{Name: cell.Delay, Class: cell.ClassFailure, Verb: "met", Moment: "a delay {}", Tried: "slow responses"},
 	{
-		Name: ended.LongOutage, Class: cell.ClassFailure, Verb: "met", Moment: "a long outage {}", Tried: "an outage until the client gives up",
+		Name: cell.LongOutage, Class: cell.ClassFailure, Verb: "met", Moment: "a long outage {}", Tried: "an outage until the client gives up",
 		Slow: true, MayGiveUp: true,
 	},
 	{
-		Name: ended.OnePartitionFatal, Class: cell.ClassFailure, Moment: "one partition of a Produce got a fatal error, and the others were stored", Tried: failedWrites,
+		Name: cell.OnePartitionFatal, Class: cell.ClassFailure, Moment: "one partition of a Produce got a fatal error, and the others were stored", Tried: failedWrites,
 		MayGiveUp: true,
 	},
 }
@@ -269,18 +269,18 @@ func targetOf(c cell.Cell, call string) string {
 func clauseAt(c cell.Cell, target string) string {
 	moment, _ := TextsOf(c)
 	if f := Of(c); f.Verb != "" && moment == f.Moment {
-		moment = cell.TheProcess + " " + f.Verb + " " + moment
+		moment = trial.TheProcess + " " + f.Verb + " " + moment
 	}
-	if c.Process != "" && !strings.Contains(moment, cell.TheProcess) {
-		moment += " (in " + cell.TheProcess + ")"
+	if c.Process != "" && !strings.Contains(moment, trial.TheProcess) {
+		moment += " (in " + trial.TheProcess + ")"
 	}
 	return fillIn(moment, c, target)
 }
 
 // fillIn puts the name of a cell's process into the text of a moment, and replaces {} with words such as "after a Produce".
 func fillIn(moment string, c cell.Cell, target string) string {
-	if strings.Contains(moment, cell.TheProcess) {
-		moment = strings.ReplaceAll(moment, cell.TheProcess, phrase.NameOf(c.Process))
+	if strings.Contains(moment, trial.TheProcess) {
+		moment = strings.ReplaceAll(moment, trial.TheProcess, phrase.NameOf(c.Process))
 	} else if c.Process != "" {
 		moment = c.Process + ": " + moment
 	}

@@ -3,10 +3,11 @@ package faults
 import (
 	"slices"
 
+	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline/shortfall"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 	"github.com/fencepostmq/fencepost/internal/sweep/program/pace"
 )
@@ -16,14 +17,14 @@ const faultGaps = "gaps"
 // gapsFault writes the input in committed transactions, whose markers take offsets. Nothing fails, so a stall breaks its cell.
 var gapsFault = &Fault{
 	Name: faultGaps, Class: cell.ClassBadInput, Moment: "the offsets of the input had gaps", Tried: "gaps in the offsets", Lenient: always,
-	Cells: func(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
+	Cells: func(profile *trial.Profile) ([]trial.Trial, []trial.Untried) {
 		switch {
 		case profile.Records == 0:
-			return nil, cell.NotTried("gaps in the offsets", cell.NoInput, "")
+			return nil, trial.NotTried("gaps in the offsets", trial.NoInput, "")
 		case !profile.HasWords:
-			return nil, cell.NotTried("gaps in the offsets", cell.NoWords, "")
+			return nil, trial.NotTried("gaps in the offsets", trial.NoWords, "")
 		}
-		return cell.Scripted("input", cell.Before, faultGaps), nil
+		return trial.Scripted("input", cell.Before, faultGaps), nil
 	},
 	Script: func(p *play.Player) {
 		p.Begin()

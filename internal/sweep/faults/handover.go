@@ -3,8 +3,9 @@ package faults
 import (
 	"fmt"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
+	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trace"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 	"github.com/fencepostmq/fencepost/internal/sweep/play/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/program/pace"
@@ -26,41 +27,41 @@ var handoverFault = &Fault{
 // EnoughRecords is the size of an input that fills the small buffers of a client library.
 const EnoughRecords = 50
 
-func mayRunTwice(profile *cell.Profile) bool { return profile.Reads() && profile.Instances != 1 }
+func mayRunTwice(profile *trial.Profile) bool { return profile.Reads() && profile.Instances != 1 }
 
 // whyNoHandover returns why no partition can move to a second instance, or nil.
-func whyNoHandover(profile *cell.Profile, what string) []cell.Untried {
+func whyNoHandover(profile *trial.Profile, what string) []trial.Untried {
 	switch {
 	case whyOneInstance(profile) != nil:
 		return whyOneInstance(profile)
 	case whyNoRebalance(profile) != "":
-		return cell.NotTried(what, whyNoRebalance(profile), "")
+		return trial.NotTried(what, whyNoRebalance(profile), "")
 	}
 	return whyOnePartition(profile, what)
 }
 
 // whyOnePartition says what a second partition would show, or returns nil if the input has several.
-func whyOnePartition(profile *cell.Profile, what string) []cell.Untried {
+func whyOnePartition(profile *trial.Profile, what string) []trial.Untried {
 	if profile.Partitions < 2 {
-		return cell.NotTried(what, "the input has one partition", "--topic "+profile.Inputs[0]+":2")
+		return trial.NotTried(what, "the input has one partition", "--topic "+profile.Inputs[0]+":2")
 	}
 	return nil
 }
 
-func handoverCells(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
+func handoverCells(profile *trial.Profile) ([]trial.Trial, []trial.Untried) {
 	if why := whyNoHandover(profile, "partitions that leave and come back"); why != nil {
 		return nil, why
 	}
-	var few []cell.Untried
+	var few []trial.Untried
 	if profile.Records < EnoughRecords {
-		few = cell.NotTried("a full buffer", "an input of "+text.Plural(profile.Records, "record")+" may hide a bug in a buffer", fmt.Sprint("--input with ", EnoughRecords))
+		few = trial.NotTried("a full buffer", "an input of "+text.Plural(profile.Records, "record")+" may hide a bug in a buffer", fmt.Sprint("--input with ", EnoughRecords))
 	}
 	if shares := profile.Shares; !shares.HasKeys {
-		few = append(few, cell.UsuallyNotTried(staleCache, "the records have no keys", "--input-key")...)
+		few = append(few, trial.UsuallyNotTried(staleCache, "the records have no keys", "--input-key")...)
 	} else if shares.LacksKey {
-		few = append(few, cell.Untried{What: staleCache, Why: "each partition needs a key that comes early, in the middle and late in the input"})
+		few = append(few, trial.Untried{What: staleCache, Why: "each partition needs a key that comes early, in the middle and late in the input"})
 	}
-	return cell.Scripted("fetch", cell.After, faultHandover), few
+	return trial.Scripted("fetch", cell.After, faultHandover), few
 }
 
 func playHandover(p *play.Player) {

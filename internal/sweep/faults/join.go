@@ -1,8 +1,9 @@
 package faults
 
 import (
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
+	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trace"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 	"github.com/fencepostmq/fencepost/internal/sweep/play/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/program/pace"
@@ -17,32 +18,32 @@ const (
 var joinFault = &Fault{
 	Name: faultJoin, Class: cell.ClassStop, Moment: "a second instance joined while records were in memory", Tried: joinTried,
 	Applies: mayRunTwice, Script: playJoin, Cause: causeOfOrderlyRebalance, TwoInstances: true, Slow: true, Lenient: always, Breaks: damage,
-	Cells: func(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
+	Cells: func(profile *trial.Profile) ([]trial.Trial, []trial.Untried) {
 		if why := whyNoHandover(profile, joinTried); why != nil {
 			return nil, why
 		}
 		// The cell looks for finished work that is not committed at a revoke, and this program never commits any.
 		if profile.Commits+profile.TxnCommits == 0 {
-			return nil, cell.NotTried(joinTried, whyNoCommit(profile), "")
+			return nil, trial.NotTried(joinTried, whyNoCommit(profile), "")
 		}
 		if why := whyBatchesMustStay(profile, joinTried); why != nil {
 			return nil, why
 		}
-		return cell.Scripted("fetch", cell.After, faultJoin), nil
+		return trial.Scripted("fetch", cell.After, faultJoin), nil
 	},
 }
 
 // whyBatchesMustStay returns why a program gets no fault that changes which records share a batch, or nil.
-func whyBatchesMustStay(profile *cell.Profile, what string) []cell.Untried {
+func whyBatchesMustStay(profile *trial.Profile, what string) []trial.Untried {
 	// A group that only counts records may commit those that the worker still keeps for a full batch. They then look filtered out,
 	// and would be "not expected" when the fault fills the batch.
 	if profile.HasSilentGroup {
-		return cell.NotTried(what, "one of its groups commits no offsets", "")
+		return trial.NotTried(what, "one of its groups commits no offsets", "")
 	}
 	// The fault shifts the batches, so that other updates stay unwritten in the end. If the program also commits one offset
 	// too few, nothing shows which they are, and the old rows would look like a loss.
 	if profile.DependsOnBatches {
-		return cell.NotTried(what, "its last records may wait for a full batch; set its batch size to 1", "")
+		return trial.NotTried(what, "its last records may wait for a full batch; set its batch size to 1", "")
 	}
 	return nil
 }

@@ -3,8 +3,8 @@ package faults
 import (
 	"slices"
 
-	"github.com/fencepostmq/fencepost/internal/ended"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
+	"github.com/fencepostmq/fencepost/internal/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 	"github.com/fencepostmq/fencepost/internal/sweep/play/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/program/pace"
@@ -14,9 +14,9 @@ const killsTried = "kills of the program at {}"
 
 // killFault sends SIGKILL before and after each kind of write.
 var killFault = &Fault{
-	Name: cell.Kill, Class: cell.ClassStop, Needs: cell.NeedsWrite, Verb: "was", Moment: "killed {}", Tried: killsTried, Cells: killCells, Script: playKill,
+	Name: cell.Kill, Class: cell.ClassStop, Needs: trial.NeedsWrite, Verb: "was", Moment: "killed {}", Tried: killsTried, Cells: killCells, Script: playKill,
 	Untried: "kills", Applies: writesToBroker,
-	AtRequest: &AtRequest{Moment: cell.TheProcess + " was killed {}", Tried: killsTried, Cells: killsAtRequest, AtTrap: killHeld},
+	AtRequest: &AtRequest{Moment: trial.TheProcess + " was killed {}", Tried: killsTried, Cells: killsAtRequest, AtTrap: killHeld},
 	Lenient:   isBeforeFirstCommit, Breaks: damage,
 }
 
@@ -25,13 +25,13 @@ var killFault = &Fault{
 const killInFlight = "delay 500ms, kill"
 
 // killCells returns the kills of a process in a service: around its Produce requests and commits, after a Fetch, and after each call that writes.
-func killCells(profile *cell.Profile) (all []cell.Trial, _ []cell.Untried) {
+func killCells(profile *trial.Profile) (all []trial.Trial, _ []trial.Untried) {
 	all = slices.Concat(profile.Trials(profile.ProduceTarget(), cell.Before, cell.Kill, killInFlight), profile.Trials(profile.ProduceTarget(), cell.After, cell.Kill, "kill"))
 	for _, t := range profile.CommitTargets() {
 		all = slices.Concat(all, profile.Trials(t, cell.Before, cell.Kill, "kill"), profile.Trials(t, cell.After, cell.Kill, "kill"))
 	}
 	all = append(all, profile.Trials(profile.FetchTarget(), cell.After, cell.Kill, "kill")...)
-	atWrites := profile.AtCalls(cell.After, cell.Kill, cell.Hold, isWrite)
+	atWrites := profile.AtCalls(cell.After, cell.Kill, trial.Hold, isWrite)
 	return slices.Concat(all, profile.InEachTopic(cell.Kill, killInFlight), atWrites), nil
 }
 
@@ -57,10 +57,10 @@ func playKill(p *play.Player) {
 }
 
 // killsAtRequest returns the kills of a process for one HTTP request: before and after its calls, its Produce requests and its commits.
-func killsAtRequest(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
+func killsAtRequest(profile *trial.Profile) ([]trial.Trial, []trial.Untried) {
 	all := slices.Concat(
-		profile.HitCalls(cell.AnyCall, cell.NewHit(cell.Before, cell.Kill, cell.Hold, ""), cell.NewHit(cell.After, cell.Kill, cell.Hold, "")),
-		profile.HitProduces(cell.NewHit(cell.Before, cell.Kill, killInFlight, cell.FirstAttempt), cell.NewHit(cell.After, cell.Kill, "kill", cell.FirstAttempt)),
+		profile.HitCalls(trial.AnyCall, trial.NewHit(cell.Before, cell.Kill, trial.Hold, ""), trial.NewHit(cell.After, cell.Kill, trial.Hold, "")),
+		profile.HitProduces(trial.NewHit(cell.Before, cell.Kill, killInFlight, trial.FirstAttempt), trial.NewHit(cell.After, cell.Kill, "kill", trial.FirstAttempt)),
 	)
 	for _, t := range profile.CommitTargets() {
 		if t.Requests == 0 {
@@ -69,24 +69,24 @@ func killsAtRequest(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
 		if t.Api == "txn_offset_commit" {
 			continue // the transaction would be aborted, as it is by the kill before its EndTxn
 		}
-		for _, phase := range ended.Phases {
-			all = append(all, profile.Request.Trial(profile.Request.Route, cell.NewHit(phase, cell.Kill, "kill", ""), cell.Point{Requests: t.Api}))
+		for _, phase := range cell.Phases {
+			all = append(all, profile.Request.Trial(profile.Request.Route, trial.NewHit(phase, cell.Kill, "kill", ""), trial.Point{Requests: t.Api}))
 		}
 	}
 	return append(all, killBeforeFirstCommit(profile)...), nil
 }
 
 // killBeforeFirstCommit returns the cell at the first record of a group. Without a commit, the next process begins where auto.offset.reset says.
-func killBeforeFirstCommit(profile *cell.Profile) []cell.Trial {
+func killBeforeFirstCommit(profile *trial.Profile) []trial.Trial {
 	r := profile.Request.Openers[profile.Process.Instance]
 	if r == nil || profile.Commits+profile.TxnCommits == 0 {
 		return nil
 	}
-	i := slices.IndexFunc(r.Processes, func(s cell.ProcessProfile) bool { return s.Instance == profile.Process.Instance && s.FirstWork != nil })
+	i := slices.IndexFunc(r.Processes, func(s trial.ProcessProfile) bool { return s.Instance == profile.Process.Instance && s.FirstWork != nil })
 	if i < 0 {
 		return nil
 	}
-	return []cell.Trial{r.Trial(cell.First, cell.NewHit(cell.Before, cell.Kill, cell.Withhold, ""), *r.Processes[i].FirstWork).Named("fetch", cell.After)}
+	return []trial.Trial{r.Trial(cell.First, trial.NewHit(cell.Before, cell.Kill, trial.Withhold, ""), *r.Processes[i].FirstWork).Named("fetch", cell.After)}
 }
 
 // isBeforeFirstCommit reports whether a cell comes from killBeforeFirstCommit, the only kill of an application that is named after a Fetch.
@@ -96,7 +96,7 @@ func isBeforeFirstCommit(c cell.Cell) bool {
 
 // killHeld kills the process whose request or call is held.
 func killHeld(q *play.RequestPlayer) {
-	if q.Trial.Action != cell.Hold && q.Trial.Action != cell.Withhold {
+	if q.Trial.Action != trial.Hold && q.Trial.Action != trial.Withhold {
 		return // nothing is held, because the broker's fault rule does the kill itself
 	}
 	if q.Trial.Phase == cell.Before { // a wrong program gets the time to respond or to commit before its write is done

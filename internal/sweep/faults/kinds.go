@@ -3,21 +3,22 @@ package faults
 import (
 	"slices"
 
+	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/ended"
 	"github.com/fencepostmq/fencepost/internal/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 )
 
 // This file chooses the cells of each kind of record or request. A kind with steps of its own gets the kills and the failed calls. One with
 // the steps of an earlier kind gets only the errors, because those are what two handlers with the same calls may treat differently.
 
 // kindCells returns the additional cells for each kind of record in one process of a service. For an application, see thinOperation.
-func kindCells(profile *cell.Profile) (all []cell.Trial) {
+func kindCells(profile *trial.Profile) (all []trial.Trial) {
 	if profile.Request != nil {
 		return nil
 	}
-	commitsInput := profile.Has(cell.NeedsInput) && profile.Commits > 0
+	commitsInput := profile.Has(trial.NeedsInput) && profile.Commits > 0
 	for n, k := range profile.Kinds {
 		all = append(all, cellsOfKind(profile, n)...)
 		if commitsInput && needsKillAfterCommit(profile, n) {
@@ -28,16 +29,16 @@ func kindCells(profile *cell.Profile) (all []cell.Trial) {
 }
 
 // cellsOfKind returns the cells at the calls and Produce requests of one kind.
-func cellsOfKind(profile *cell.Profile, kind int) (all []cell.Trial) {
+func cellsOfKind(profile *trial.Profile, kind int) (all []trial.Trial) {
 	k, steps := &profile.Kinds[kind], ownSteps(profile, kind)
 	// For example, refunds cause the same statements as payments.
-	repeatsEarlier := slices.ContainsFunc(profile.Kinds[:kind], func(earlier cell.Kind) bool { return k.HasStepsOf(&earlier, profile.Process.Instance) })
+	repeatsEarlier := slices.ContainsFunc(profile.Kinds[:kind], func(earlier trial.Kind) bool { return k.HasStepsOf(&earlier, profile.Process.Instance) })
 	for i, s := range steps {
 		if s.HasCells {
 			continue // the usual cells hit the step
 		}
 		for _, t := range cellsAtStep(profile, k, s) {
-			if isRedundant(profile, cell.PointsAt(steps, s.Dependency), t) {
+			if isRedundant(profile, trial.PointsAt(steps, s.Dependency), t) {
 				continue
 			}
 			if repeatsEarlier && !repeatedKindGetsCell(steps, i, t) {
@@ -50,7 +51,7 @@ func cellsOfKind(profile *cell.Profile, kind int) (all []cell.Trial) {
 }
 
 // needsKillAfterCommit reports whether the usual kill after the first commit can miss the loss of a kind.
-func needsKillAfterCommit(profile *cell.Profile, kind int) bool {
+func needsKillAfterCommit(profile *trial.Profile, kind int) bool {
 	k := &profile.Kinds[kind]
 	if k.IsLeftOut || len(k.Sinks) == 0 {
 		return false
@@ -66,63 +67,63 @@ func needsKillAfterCommit(profile *cell.Profile, kind int) bool {
 }
 
 // KillAtCommit returns the cell that kills the program at the first commit past a record.
-func KillAtCommit(phase, name string, record int) cell.Trial {
-	t := cell.NewTarget("offset_commit", "", 1).Trial(phase, cell.Kill, "kill", ended.FirstRequest)
+func KillAtCommit(phase, name string, record int) trial.Trial {
+	t := trial.NewTarget("offset_commit", "", 1).Trial(phase, cell.Kill, "kill", cell.FirstRequest)
 	t.Point.Of = lists.At(record)
 	return t.At(name, record)
 }
 
 // ownSteps returns the steps that the profile's process takes for a kind.
 // The relay of an outbox treats all kinds alike, so each of its steps counts only for the first kind that has it.
-func ownSteps(profile *cell.Profile, kind int) []cell.Step {
+func ownSteps(profile *trial.Profile, kind int) []trial.Step {
 	// In a service, a further process that reads no topic counts as a relay.
-	isFurtherProcess := profile.Request == nil && !profile.Has(cell.NeedsInput)
+	isFurtherProcess := profile.Request == nil && !profile.Has(trial.NeedsInput)
 	isRelay := isFurtherProcess && len(profile.Process.Inputs) == 0
-	return slices.DeleteFunc(profile.Kinds[kind].StepsOf(profile.Process.Instance), func(s cell.Step) bool {
-		isSame := func(other cell.Step) bool { return other.Key() == s.Key() }
+	return slices.DeleteFunc(profile.Kinds[kind].StepsOf(profile.Process.Instance), func(s trial.Step) bool {
+		isSame := func(other trial.Step) bool { return other.Key() == s.Key() }
 		return (isRelay || s.IsRelays) && hasStep(profile.Kinds[:kind], isSame)
 	})
 }
 
 // hasStep reports whether any of the kinds has a matching step.
-func hasStep(kinds []cell.Kind, matches func(cell.Step) bool) bool {
-	return slices.ContainsFunc(kinds, func(k cell.Kind) bool { return slices.ContainsFunc(k.Steps, matches) })
+func hasStep(kinds []trial.Kind, matches func(trial.Step) bool) bool {
+	return slices.ContainsFunc(kinds, func(k trial.Kind) bool { return slices.ContainsFunc(k.Steps, matches) })
 }
 
 // cellsAtStep returns all cells that a step may get.
-func cellsAtStep(profile *cell.Profile, k *cell.Kind, s cell.Step) (all []cell.Trial) {
-	add := func(phase, fault string, action cell.Action) {
+func cellsAtStep(profile *trial.Profile, k *trial.Kind, s trial.Step) (all []trial.Trial) {
+	add := func(phase, fault string, action trial.Action) {
 		all = append(all, profile.AtStep(k, s, phase, fault, action))
 	}
 	if s.IsProduce() {
 		add(cell.Before, cell.Kill, killInFlight)
-		add(cell.Before, cell.Fatal, cell.Action(ended.FatalError.Produce))
+		add(cell.Before, cell.Fatal, trial.Action(ended.FatalError.Produce))
 		return all
 	}
 	if s.Writes {
-		add(cell.After, cell.Kill, cell.Hold)
+		add(cell.After, cell.Kill, trial.Hold)
 	}
-	for _, phase := range ended.Phases {
-		add(phase, string(dependency.Cut), cell.Action(dependency.Cut))
+	for _, phase := range cell.Phases {
+		add(phase, string(dependency.Cut), trial.Action(dependency.Cut))
 	}
 	calls := profile.CallsTo(s.Dependency)
-	calls.Points = cell.PointsAt(k.Steps, s.Dependency)
+	calls.Points = trial.PointsAt(k.Steps, s.Dependency)
 	if calls.Kind == dependency.HTTP {
-		add(cell.Before, string(dependency.Unavailable), cell.Action(dependency.Unavailable))
+		add(cell.Before, string(dependency.Unavailable), trial.Action(dependency.Unavailable))
 	}
 	if getsResponse(profile)(&calls, s.Point) {
-		add(cell.Before, faultResponse, cell.Action(dependency.Respond))
+		add(cell.Before, faultResponse, trial.Action(dependency.Respond))
 	}
 	return all
 }
 
 // repeatedKindGetsCell reports whether a kind with the same steps as an earlier kind gets the cell t at steps[i]. It gets mainly errors.
 // For example, payments and refunds cause the same statements, but only the handler of refunds may ignore an error.
-func repeatedKindGetsCell(steps []cell.Step, i int, t cell.Trial) bool {
+func repeatedKindGetsCell(steps []trial.Step, i int, t trial.Trial) bool {
 	s := steps[i]
 	isBefore := t.Phase == cell.Before
 	if t.Fault == cell.Kill {
-		if s.InTxn || cell.CountDurableWrites(steps) < 2 {
+		if s.InTxn || trial.CountDurableWrites(steps) < 2 {
 			return false // a kill can only split the work between two writes that a rollback does not undo
 		}
 		// Each write gets one kill: before a Produce, and after a call.
@@ -143,13 +144,13 @@ func repeatedKindGetsCell(steps []cell.Step, i int, t cell.Trial) bool {
 		return isBefore && !s.InTxn
 	}
 	if isBefore {
-		return !cell.HasWrite(cell.PointsAt(steps[:i], s.Dependency))
+		return !trial.HasWrite(trial.PointsAt(steps[:i], s.Dependency))
 	}
-	return !cell.HasWrite(cell.PointsAt(steps[i+1:], s.Dependency))
+	return !trial.HasWrite(trial.PointsAt(steps[i+1:], s.Dependency))
 }
 
 // isRedundant reports whether another cell in the same database transaction finds the same bugs as t. points are the calls to t's dependency.
-func isRedundant(profile *cell.Profile, points []dependency.Point, t cell.Trial) bool {
+func isRedundant(profile *trial.Profile, points []dependency.Point, t trial.Trial) bool {
 	at := t.Point.Call
 	if !at.InTxn {
 		return false // the call is a COMMIT, or outside a transaction
@@ -159,7 +160,7 @@ func isRedundant(profile *cell.Profile, points []dependency.Point, t cell.Trial)
 	}
 	switch t.Fault {
 	case cell.Kill: // the server rolls the whole transaction back, so the last write stands for the others
-		return cell.HasWrite(restOfTransaction(points, at))
+		return trial.HasWrite(restOfTransaction(points, at))
 	case string(dependency.Cut): // the program gets the same error as before the call, and nothing lasts
 		return t.Phase == cell.After
 	case cell.Pause:
@@ -210,7 +211,7 @@ func onlyBegins(p dependency.Point) bool {
 
 // thinOperation spares an application the cells that would test the same code twice, when a route such as POST /graphql has several operations.
 // It reports whether the cell t exists. It may set t.IsRedundant, so that only --only selects the cell, and it sets t.Kind for a branch.
-func thinOperation(profile *cell.Profile, t *cell.Trial) (exists bool) {
+func thinOperation(profile *trial.Profile, t *trial.Trial) (exists bool) {
 	if t.Fault == cell.Deadlock {
 		return true // a process has only one
 	}
@@ -226,7 +227,7 @@ func thinOperation(profile *cell.Profile, t *cell.Trial) (exists bool) {
 	if profile.Like(r.Kind, profile.Process.Instance) == r.Kind {
 		return true // the process takes these steps for no earlier operation
 	}
-	sendsPair := t.Pair != cell.Pair{}
+	sendsPair := t.Pair != trial.Pair{}
 	if sendsPair || isBeforeFirstCommit(t.Cell) {
 		return true // an earlier operation does not have the same cell
 	}
@@ -237,8 +238,8 @@ func thinOperation(profile *cell.Profile, t *cell.Trial) (exists bool) {
 }
 
 // repeatedOperationGetsCell applies repeatedKindGetsCell to the step of an HTTP request that t hits. Steps inside a transaction do not count.
-func repeatedOperationGetsCell(profile *cell.Profile, t cell.Trial) bool {
-	steps := slices.DeleteFunc(ownSteps(profile, profile.Request.Kind), func(s cell.Step) bool { return s.InTxn })
-	i := slices.IndexFunc(steps, func(s cell.Step) bool { return s.IsHitBy(t) })
+func repeatedOperationGetsCell(profile *trial.Profile, t trial.Trial) bool {
+	steps := slices.DeleteFunc(ownSteps(profile, profile.Request.Kind), func(s trial.Step) bool { return s.InTxn })
+	i := slices.IndexFunc(steps, func(s trial.Step) bool { return s.IsHitBy(t) })
 	return i >= 0 && repeatedKindGetsCell(steps, i, t)
 }

@@ -3,10 +3,11 @@ package faults
 import (
 	"slices"
 
+	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/ended"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 	"github.com/fencepostmq/fencepost/internal/sweep/play/stage"
 )
@@ -18,7 +19,7 @@ const lateRetryTried = "a failed write before a newer record for its row"
 // lateRetryFault fails a write, and at once feeds the next record for the same row. A retry that comes after that one leaves the old
 // value, and the input ends before a third record could repair it.
 var lateRetryFault = &Fault{
-	Name: faultLateRetry, Class: cell.ClassFailure, Needs: cell.NeedsWrite, Applies: never, Slow: true, Lenient: always, Breaks: damage,
+	Name: faultLateRetry, Class: cell.ClassFailure, Needs: trial.NeedsWrite, Applies: never, Slow: true, Lenient: always, Breaks: damage,
 	Moment: "an error came {}, and a newer record for its row followed", Tried: lateRetryTried, Cells: lateRetryCells,
 	Script: func(p *play.Player) {
 		p.Begin()
@@ -33,10 +34,10 @@ var lateRetryFault = &Fault{
 }
 
 // lateRetryCells returns one cell for the two records of Profile.Overwrite. It fails the last step with which the older one writes to their sink.
-func lateRetryCells(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
+func lateRetryCells(profile *trial.Profile) ([]trial.Trial, []trial.Untried) {
 	pair := profile.Overwrite
 	if pair == nil && profile.Overwritten != nil {
-		return nil, cell.NotTried(lateRetryTried, "that needs two early records for one row, and each row in one partition", "")
+		return nil, trial.NotTried(lateRetryTried, "that needs two early records for one row, and each row in one partition", "")
 	}
 	if pair == nil {
 		return nil, nil
@@ -45,19 +46,19 @@ func lateRetryCells(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
 		if !mayWriteTo(s, pair.Sink) {
 			continue
 		}
-		action := cell.Action(dependency.Cut)
+		action := trial.Action(dependency.Cut)
 		if s.IsProduce() {
-			action = cell.Action(ended.FatalError.Produce)
+			action = trial.Action(ended.FatalError.Produce)
 		}
 		t := profile.AtStep(&profile.Kinds[pair.Kind], s, cell.Before, faultLateRetry, action).For(pair.Older)
 		t.InputEnd = pair.Until
-		return []cell.Trial{t}, nil
+		return []trial.Trial{t}, nil
 	}
-	return nil, cell.NotTried(lateRetryTried, "the sweep has not seen the call that writes the row", "")
+	return nil, trial.NotTried(lateRetryTried, "the sweep has not seen the call that writes the row", "")
 }
 
 // mayWriteTo reports whether a step may be the write to a sink.
-func mayWriteTo(s cell.Step, sink string) bool {
+func mayWriteTo(s trial.Step, sink string) bool {
 	kind, name := compare.SplitSink(sink)
 	if kind == compare.TopicSink || s.IsProduce() {
 		return s.Topic == sink

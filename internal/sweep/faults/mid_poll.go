@@ -1,10 +1,11 @@
 package faults
 
 import (
+	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/ended"
 	"github.com/fencepostmq/fencepost/internal/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 	"github.com/fencepostmq/fencepost/internal/sweep/program/pace"
 )
@@ -21,29 +22,29 @@ var midPollFault = &Fault{
 }
 
 // midPollCells returns one cell: at a call that writes, or else at a Produce.
-func midPollCells(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
+func midPollCells(profile *trial.Profile) ([]trial.Trial, []trial.Untried) {
 	if len(profile.Inputs) == 0 {
 		return nil, nil
 	}
 	if why := whyBatchesMustStay(profile, midPollTried); why != nil {
 		return nil, why
 	}
-	var t cell.Trial
+	var t trial.Trial
 	// With the action Hold, AtCalls leaves out the registry.
-	if calls := profile.AtCalls(cell.Before, faultMidPoll, cell.Hold, isWritingEffect(profile)); calls != nil {
+	if calls := profile.AtCalls(cell.Before, faultMidPoll, trial.Hold, isWritingEffect(profile)); calls != nil {
 		t = firstOfEachDependency(profile, calls)[0]
 		ofRecord := profile.CallsTo(t.API)
-		t.Action = cell.Action(ofRecord.Kind.Failure())
+		t.Action = trial.Action(ofRecord.Kind.Failure())
 		t.Point.Call.Nth += lists.Count(ofRecord.Points, func(at dependency.Point) bool { return at.Shape == t.Point.Call.Shape })
 	} else if produces(profile) {
-		t = profile.ProduceTarget().Trial(cell.Before, faultMidPoll, cell.Action(ended.FatalError.Produce), ended.FirstRequest).AtNth(2)
+		t = profile.ProduceTarget().Trial(cell.Before, faultMidPoll, trial.Action(ended.FatalError.Produce), cell.FirstRequest).AtNth(2)
 	} else {
 		return nil, whyNoWrite(profile, midPollTried)
 	}
 	if profile.IsShareConsumer() { // it cannot seek
-		return []cell.Trial{t}, nil
+		return []trial.Trial{t}, nil
 	}
-	return []cell.Trial{t}, whyOnePartition(profile, "a retry that skips the other partitions of its poll")
+	return []trial.Trial{t}, whyOnePartition(profile, "a retry that skips the other partitions of its poll")
 }
 
 // plainFailures returns the cells in which the write of a mid-poll cell fails for a single record.
@@ -63,8 +64,8 @@ func failuresAt(api string) []string {
 	return []string{string(dependency.Cut), string(dependency.Unavailable)}
 }
 
-func isWritingEffect(profile *cell.Profile) func(*cell.Calls, dependency.Point) bool {
-	return func(c *cell.Calls, at dependency.Point) bool { return at.Writes && isEffect(profile)(c, at) }
+func isWritingEffect(profile *trial.Profile) func(*trial.Calls, dependency.Point) bool {
+	return func(c *trial.Calls, at dependency.Point) bool { return at.Writes && isEffect(profile)(c, at) }
 }
 
 func playMidPoll(p *play.Player) {

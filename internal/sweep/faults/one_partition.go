@@ -1,17 +1,20 @@
 package faults
 
 import (
+	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge/cause"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 )
 
 // onePartitionFault rejects one batch of a Produce and stores the others, as a broker does that has lost one of its partitions.
 var onePartitionFault = &Fault{
-	Name: cell.OnePartition, Class: cell.ClassFailure, Needs: cell.NeedsWrite, Moment: "one partition of a Produce failed, and the others were stored",
+	Name: cell.OnePartition, Class: cell.ClassFailure, Needs: trial.NeedsWrite, Moment: "one partition of a Produce failed, and the others were stored",
 	Tried: failedWrites, Untried: "a Produce that fails in one partition", Script: playRule, Lenient: always, Breaks: damage, Cause: causeOfOnePartition,
-	Applies: func(profile *cell.Profile) bool { return profile.OnePartitionTrials() != nil },
-	Cells:   func(profile *cell.Profile) ([]cell.Trial, []cell.Untried) { return profile.OnePartitionTrials(), nil },
+	Applies: func(profile *trial.Profile) bool { return profile.OnePartitionTrials() != nil },
+	Cells: func(profile *trial.Profile) ([]trial.Trial, []trial.Untried) {
+		return profile.OnePartitionTrials(), nil
+	},
 }
 
 func causeOfOnePartition(e *cause.Evidence) *cause.Cause {

@@ -1,12 +1,13 @@
 package faults
 
 import (
+	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge/cause"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 )
 
@@ -21,11 +22,11 @@ var orderFault = &Fault{
 		}
 		p.Reach()
 	},
-	Cells: func(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
+	Cells: func(profile *trial.Profile) ([]trial.Trial, []trial.Untried) {
 		if !profile.IsOrdered {
 			return nil, nil
 		}
-		all := cell.Scripted("input", cell.After, cell.KeyOrder)
+		all := trial.Scripted("input", cell.After, cell.KeyOrder)
 		all[0].IsProven, all[0].IsRedundant = profile.HasDisorder, !profile.HasDisorder
 		return all, nil
 	},

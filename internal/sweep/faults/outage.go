@@ -4,12 +4,13 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge/cause"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/story"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 	"github.com/fencepostmq/fencepost/internal/sweep/play/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/program/lifecycle"
@@ -19,10 +20,10 @@ import (
 // callOutageFault lets one write to a dependency fail at every attempt. All other calls work, so the program can log in and store a dead letter.
 // Refusing connections would show less, because a pool then waits.
 var callOutageFault = &Fault{
-	Name: cell.Outage, Class: cell.ClassFailure, Needs: cell.NeedsWrite, Moment: "an outage began {}", Tried: "an outage of a dependency",
+	Name: cell.Outage, Class: cell.ClassFailure, Needs: trial.NeedsWrite, Moment: "an outage began {}", Tried: "an outage of a dependency",
 	Owns: func(c cell.Cell) bool { return c.API != "produce" }, Applies: writesToDependency,
 	Cells: outageCells, Script: playOutage, Slow: true, Lenient: always, Breaks: damage, MayGiveUp: true, TestsRetries: true,
-	AtRequest: &AtRequest{Moment: "an outage began for " + cell.TheProcess + " {}", Cells: outagesAtRequest, AtTrap: (*play.RequestPlayer).AwaitOutage},
+	AtRequest: &AtRequest{Moment: "an outage began for " + trial.TheProcess + " {}", Cells: outagesAtRequest, AtTrap: (*play.RequestPlayer).AwaitOutage},
 	Cause: func(e *cause.Evidence) *cause.Cause {
 		if !isCommittedPastFailure(e) || e.Rec.Life(e.Commit.Life).End == lifecycle.Exited {
 			return nil
@@ -42,16 +43,16 @@ var callOutageFault = &Fault{
 	},
 }
 
-func writesToDependency(profile *cell.Profile) bool {
+func writesToDependency(profile *trial.Profile) bool {
 	return hasCall(profile, cell.After, isWrite)
 }
 
-func isWrite(_ *cell.Calls, at dependency.Point) bool { return at.Writes }
+func isWrite(_ *trial.Calls, at dependency.Point) bool { return at.Writes }
 
 // outageCells returns a cell for each dependency, at a write of the first kind of record that has one.
-func outageCells(profile *cell.Profile) (all []cell.Trial, _ []cell.Untried) {
+func outageCells(profile *trial.Profile) (all []trial.Trial, _ []trial.Untried) {
 	all = profile.AtCalls(cell.Before, cell.Outage, stage.Outage, isEffect(profile))
-	all = lists.Filter(all, func(t cell.Trial) bool { return t.Point.Call.Writes && t.API != spec.RegistryVariable })
+	all = lists.Filter(all, func(t trial.Trial) bool { return t.Point.Call.Writes && t.API != spec.RegistryVariable })
 	for n := range profile.Kinds {
 		for _, s := range ownSteps(profile, n) {
 			if s.IsProduce() || s.HasCells {
@@ -75,9 +76,9 @@ const (
 	otherDelete
 )
 
-func rankOfWrite(profile *cell.Profile, t cell.Trial) writeRank {
+func rankOfWrite(profile *trial.Profile, t trial.Trial) writeRank {
 	isDelete := t.Point.Call.Access().First().Verb == "delete"
-	isHitAndHasWord := func(s cell.Step) bool { return s.IsAimed() && s.IsHitBy(t) }
+	isHitAndHasWord := func(s trial.Step) bool { return s.IsAimed() && s.IsHitBy(t) }
 	switch {
 	case t.IsAfterFetch && !isDelete:
 		return consumerWrite
@@ -90,10 +91,10 @@ func rankOfWrite(profile *cell.Profile, t cell.Trial) writeRank {
 }
 
 // firstOfEachDependency sorts cells by the rank of their write, and returns the first cell at each dependency.
-func firstOfEachDependency(profile *cell.Profile, all []cell.Trial) (first []cell.Trial) {
-	slices.SortStableFunc(all, func(a, b cell.Trial) int { return cmp.Compare(rankOfWrite(profile, a), rankOfWrite(profile, b)) })
+func firstOfEachDependency(profile *trial.Profile, all []trial.Trial) (first []trial.Trial) {
+	slices.SortStableFunc(all, func(a, b trial.Trial) int { return cmp.Compare(rankOfWrite(profile, a), rankOfWrite(profile, b)) })
 	for _, t := range all {
-		if !slices.ContainsFunc(first, func(other cell.Trial) bool { return other.API == t.API }) {
+		if !slices.ContainsFunc(first, func(other trial.Trial) bool { return other.API == t.API }) {
 			first = append(first, t)
 		}
 	}
@@ -102,13 +103,13 @@ func firstOfEachDependency(profile *cell.Profile, all []cell.Trial) (first []cel
 
 // outagesAtRequest chooses one outage for each dependency of a process, among its writes for all requests.
 // It is called for each request, and returns only the cells at the writes of that request.
-func outagesAtRequest(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
-	var all []cell.Trial
+func outagesAtRequest(profile *trial.Profile) ([]trial.Trial, []trial.Untried) {
+	var all []trial.Trial
 	for _, part := range profile.AtEachRequest() {
-		all = append(all, part.HitCalls(isEffect(part), cell.NewHit(cell.Before, cell.Outage, stage.Outage, ""))...)
+		all = append(all, part.HitCalls(isEffect(part), trial.NewHit(cell.Before, cell.Outage, stage.Outage, ""))...)
 	}
 	all = firstOfEachDependency(profile, all)
-	return slices.DeleteFunc(all, func(t cell.Trial) bool { return t.RequestIndex != profile.Request.Index }), nil
+	return slices.DeleteFunc(all, func(t trial.Trial) bool { return t.RequestIndex != profile.Request.Index }), nil
 }
 
 func playOutage(p *play.Player) {

@@ -3,18 +3,19 @@ package faults
 import (
 	"slices"
 
+	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge/cause"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trace"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 )
 
 // outageSigtermFault stops a program that retries a write, as a deployment during an outage does.
 // It finds a retry loop that ends at a shutdown, and whose caller then commits the record.
 var outageSigtermFault = &Fault{
-	Name: cell.SigtermInOutage, Class: cell.ClassFailure, Needs: cell.NeedsWrite, Tried: "SIGTERM during an outage",
-	Moment:  "an outage began {}, and " + cell.TheProcess + " got SIGTERM during it",
-	Applies: func(profile *cell.Profile) bool { return profile.Request == nil && writesToDependency(profile) },
+	Name: cell.SigtermInOutage, Class: cell.ClassFailure, Needs: trial.NeedsWrite, Tried: "SIGTERM during an outage",
+	Moment:  "an outage began {}, and " + trial.TheProcess + " got SIGTERM during it",
+	Applies: func(profile *trial.Profile) bool { return profile.Request == nil && writesToDependency(profile) },
 	Cells:   outageSigtermCells, Cause: causeAtShutdown, Slow: true, Lenient: always, Breaks: losses, MayGiveUp: true, TestsRetries: true,
 	Parts: func(c cell.Cell) []cell.Cell {
 		sigterm := cell.New("fetch", cell.After, faultSigterm, cell.First, "")
@@ -30,7 +31,7 @@ var outageSigtermFault = &Fault{
 }
 
 // outageSigtermCells returns a cell at the write of each outage.
-func outageSigtermCells(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
+func outageSigtermCells(profile *trial.Profile) ([]trial.Trial, []trial.Untried) {
 	all, _ := outageCells(profile)
 	for i, t := range all {
 		all[i].Cell = t.WithFault(t.API, t.Phase, cell.SigtermInOutage)

@@ -4,34 +4,35 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/lists"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 )
 
 // The faults of this file hold a write of one request, and send another meanwhile. They differ in which write that is, see baseline/overlaps.go.
 
-var slowCommitFault = overlapFault(cell.SlowCommit, "a slow commit", "a commit of "+cell.TheProcess+" was slow, and another request came meanwhile",
+var slowCommitFault = overlapFault(trial.SlowCommit, "a slow commit", "a commit of "+trial.TheProcess+" was slow, and another request came meanwhile",
 	"no request that writes to a table has a later one with an effect that needs nothing from its response")
 
-var lostUpdateFault = overlapFault(cell.LostUpdate, "two requests for one row", "another request came just before "+cell.TheProcess+" wrote to a row that both use",
+var lostUpdateFault = overlapFault(trial.LostUpdate, "two requests for one row", "another request came just before "+trial.TheProcess+" wrote to a row that both use",
 	"add two requests that change the same row, such as two orders of one item; the second must need nothing from the response to the first")
 
 // overlapFault returns a fault with one cell for each pair of requests that the baseline has chosen for it.
 // whyNot is what the report says if an application has a database, but no such pair.
 func overlapFault(name, tried, moment, whyNot string) *Fault {
-	isOwn := func(o cell.Overlap) bool { return o.Fault == name }
-	cells := func(profile *cell.Profile) (all []cell.Trial, _ []cell.Untried) {
-		hasAny := slices.ContainsFunc(profile.Requests, func(r cell.RequestProfile) bool { return slices.ContainsFunc(r.Overlaps, isOwn) })
-		if !hasAny && slices.ContainsFunc(profile.Calls, func(c cell.Calls) bool { return c.Kind.IsDatabase() }) {
-			return nil, cell.UsuallyNotTried(tried, whyNot, "")
+	isOwn := func(o trial.Overlap) bool { return o.Fault == name }
+	cells := func(profile *trial.Profile) (all []trial.Trial, _ []trial.Untried) {
+		hasAny := slices.ContainsFunc(profile.Requests, func(r trial.RequestProfile) bool { return slices.ContainsFunc(r.Overlaps, isOwn) })
+		if !hasAny && slices.ContainsFunc(profile.Calls, func(c trial.Calls) bool { return c.Kind.IsDatabase() }) {
+			return nil, trial.UsuallyNotTried(tried, whyNot, "")
 		}
 		own := lists.Filter(profile.Request.Overlaps, isOwn)
 		for n, o := range own {
 			position := profile.Request.Route
-			if name == cell.LostUpdate { // a route may have several, such as POST-orders.1 and POST-orders.2
+			if name == trial.LostUpdate { // a route may have several, such as POST-orders.1 and POST-orders.2
 				position += fmt.Sprint(".", n+1)
 			}
-			t := profile.Request.Trial(position, cell.NewHit(cell.Before, name, cell.Hold, ""), o.Point).Named("request", cell.Before)
+			t := profile.Request.Trial(position, trial.NewHit(cell.Before, name, trial.Hold, ""), o.Point).Named("request", cell.Before)
 			t.Request, t.RequestIndex, t.Pair = o.Label, o.First, o.Pair
 			if o.Instance == profile.Process.Instance {
 				all = append(all, t)
@@ -40,7 +41,7 @@ func overlapFault(name, tried, moment, whyNot string) *Fault {
 		return all, nil
 	}
 	return &Fault{
-		Name: name, Class: cell.ClassTwoRequests, Needs: cell.NeedsWrite, Tried: tried, Moment: moment, Lenient: always, Breaks: damage,
+		Name: name, Class: cell.ClassTwoRequests, Needs: trial.NeedsWrite, Tried: tried, Moment: moment, Lenient: always, Breaks: damage,
 		Applies:   never, // cells says why an application has none
 		AtRequest: &AtRequest{Cells: cells},
 	}

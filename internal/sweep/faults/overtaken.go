@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/fencepostmq/fencepost/internal/ended"
+	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge/cause"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 )
 
@@ -21,7 +21,7 @@ var overtakenFault = &Fault{
 	Name: faultOvertaken, Class: cell.ClassStop, Moment: "an offset was committed during a delay {}, and the program was killed", Tried: overtakenWrite,
 	Cells: overtakenCells, Script: playOvertaken, Slow: true, Lenient: always, Breaks: losses, Cause: causeOfOvertaken,
 	// In an application, the kill before a consumer's call waits for such a commit.
-	Applies: func(profile *cell.Profile) bool {
+	Applies: func(profile *trial.Profile) bool {
 		if profile.Request == nil {
 			return profile.Reads()
 		}
@@ -33,17 +33,17 @@ var overtakenFault = &Fault{
 var losses = []cell.Outcome{cell.Lost, cell.WrongValue}
 
 // overtakenCells returns a cell at the first Produce, and one at the first write to each dependency.
-func overtakenCells(profile *cell.Profile) (all []cell.Trial, _ []cell.Untried) {
+func overtakenCells(profile *trial.Profile) (all []trial.Trial, _ []trial.Untried) {
 	if profile.Records == 0 || profile.Commits+profile.Acknowledges == 0 {
-		return nil, cell.NotTried(overtakenWrite, whyNoCommit(profile), "")
+		return nil, trial.NotTried(overtakenWrite, whyNoCommit(profile), "")
 	}
 	if profile.Produces > 0 {
-		all = append(all, profile.ProduceTarget().Trial(cell.Before, faultOvertaken, cell.Withhold, ended.FirstRequest))
+		all = append(all, profile.ProduceTarget().Trial(cell.Before, faultOvertaken, trial.Withhold, cell.FirstRequest))
 	}
-	isFirstWrite := func(c *cell.Calls, at dependency.Point) bool {
+	isFirstWrite := func(c *trial.Calls, at dependency.Point) bool {
 		return at.Writes && at == c.Points[slices.IndexFunc(c.Points, func(p dependency.Point) bool { return p.Writes })]
 	}
-	all = append(all, profile.AtCalls(cell.Before, faultOvertaken, cell.Withhold, isFirstWrite)...)
+	all = append(all, profile.AtCalls(cell.Before, faultOvertaken, trial.Withhold, isFirstWrite)...)
 	if all == nil {
 		return nil, whyNoWrite(profile, overtakenWrite)
 	}
@@ -51,17 +51,17 @@ func overtakenCells(profile *cell.Profile) (all []cell.Trial, _ []cell.Untried) 
 }
 
 // whyNoWrite says why the sweep sees no write that a fault could hit.
-func whyNoWrite(profile *cell.Profile, what string) []cell.Untried {
+func whyNoWrite(profile *trial.Profile, what string) []trial.Untried {
 	if hidden := profile.HiddenCalls(); hidden != nil {
-		return cell.NotTried(what, hidden[0].Why, "")
+		return trial.NotTried(what, hidden[0].Why, "")
 	}
 	return profile.WhyNoHold(what)
 }
 
-func whyNoCommit(profile *cell.Profile) string {
+func whyNoCommit(profile *trial.Profile) string {
 	switch {
 	case profile.Records == 0:
-		return cell.NoInput
+		return trial.NoInput
 	case profile.TxnCommits > 0:
 		return "it commits only in transactions"
 	case profile.IsShareConsumer():

@@ -4,9 +4,10 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge/cause"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trace"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 	"github.com/fencepostmq/fencepost/internal/sweep/program/pace"
 )
@@ -25,12 +26,12 @@ var partitionErrorFault = &Fault{
 	Applies: readsInBatches, Cells: partitionErrorCells, Script: playPartitionError, Slow: true, Lenient: always, Breaks: damage, Cause: (*cause.Evidence).DroppedWithFetch,
 }
 
-func partitionErrorCells(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
+func partitionErrorCells(profile *trial.Profile) ([]trial.Trial, []trial.Untried) {
 	if len(profile.Inputs) == 0 {
 		return nil, nil
 	}
 	if profile.IsShareConsumer() {
-		return nil, cell.UsuallyNotTried(partitionErrorTried, "a share consumer sends no Fetch", "")
+		return nil, trial.UsuallyNotTried(partitionErrorTried, "a share consumer sends no Fetch", "")
 	}
 	if why := whyOnePartition(profile, partitionErrorTried); why != nil {
 		return nil, why
@@ -38,7 +39,7 @@ func partitionErrorCells(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
 	if why := whyBatchesMustStay(profile, partitionErrorTried); why != nil {
 		return nil, why
 	}
-	return cell.Scripted("fetch", cell.After, faultPartitionError), nil
+	return trial.Scripted("fetch", cell.After, faultPartitionError), nil
 }
 
 func playPartitionError(p *play.Player) {
@@ -59,7 +60,7 @@ func playPartitionError(p *play.Player) {
 	}
 	failed := neighborOf(rest[first].Partition)
 	groups := max(1, len(p.Stage.Snapshot().Groups)) // a Fetch does not name its group, so each one gets the error
-	p.Trial.Point = cell.Point{Phase: cell.After, Requests: fmt.Sprintf("fetch topic=%s partition=%d times=%d", failed.Topic, failed.Partition, groups)}
+	p.Trial.Point = trial.Point{Phase: cell.After, Requests: fmt.Sprintf("fetch topic=%s partition=%d times=%d", failed.Topic, failed.Partition, groups)}
 	p.Trial.Action = readError
 	p.FeedPoll(halfOfRest(p))
 	p.AwaitTrap(pace.PastTrap)

@@ -4,15 +4,15 @@ import (
 	"slices"
 	"time"
 
-	"github.com/fencepostmq/fencepost/internal/ended"
+	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge/cause"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/story"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trace"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 	"github.com/fencepostmq/fencepost/internal/sweep/play/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/program/pace"
@@ -23,8 +23,8 @@ var pauseFault = &Fault{
 	Name: cell.Pause, Class: cell.ClassPause, Verb: "was", Moment: "paused {} while a second instance took over", Tried: "a pause while a second instance takes over", Cells: pauseCells, Script: playPause, Cause: causeOfZombie,
 	TwoInstances: true, Slow: true, Lenient: always, Breaks: damage,
 	AtRequest: &AtRequest{
-		Moment: cell.TheProcess + " was paused before its first write while a second instance took over",
-		Cells: func(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
+		Moment: trial.TheProcess + " was paused before its first write while a second instance took over",
+		Cells: func(profile *trial.Profile) ([]trial.Trial, []trial.Untried) {
 			if why := whyOneInstance(profile); why != nil {
 				why[0].What += profile.OfProcess()
 				return nil, why
@@ -35,17 +35,17 @@ var pauseFault = &Fault{
 	},
 }
 
-func pauseCells(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
+func pauseCells(profile *trial.Profile) ([]trial.Trial, []trial.Untried) {
 	if why := whyOneInstance(profile); why != nil {
 		return nil, why
 	}
-	all := cell.Scripted("fetch", cell.After, cell.Pause)
-	for _, t := range append([]cell.Target{profile.ProduceTarget()}, profile.CommitTargets()...) {
+	all := trial.Scripted("fetch", cell.After, cell.Pause)
+	for _, t := range append([]trial.Target{profile.ProduceTarget()}, profile.CommitTargets()...) {
 		if t.Requests > 0 {
-			all = append(all, t.Trial(cell.Before, cell.Pause, cell.Hold, ended.FirstRequest))
+			all = append(all, t.Trial(cell.Before, cell.Pause, trial.Hold, cell.FirstRequest))
 		}
 	}
-	return append(all, profile.AtCalls(cell.Before, cell.Pause, cell.Hold, cell.AnyCall)...), nil
+	return append(all, profile.AtCalls(cell.Before, cell.Pause, trial.Hold, trial.AnyCall)...), nil
 }
 
 func playPause(p *play.Player) {
@@ -178,20 +178,20 @@ func wasThereBeforeResume(e *cause.Evidence) bool {
 const instancesNotSet = 0
 
 // whyOneInstance returns why no second instance runs, or nil.
-func whyOneInstance(profile *cell.Profile) []cell.Untried {
+func whyOneInstance(profile *trial.Profile) []trial.Untried {
 	switch {
 	case profile.Instances == 1:
-		return cell.NotTried(play.SecondInstance, "--instances 1 says that it never runs twice", "")
+		return trial.NotTried(play.SecondInstance, "--instances 1 says that it never runs twice", "")
 	case profile.Records == 0:
-		return cell.NotTried(play.SecondInstance, cell.NoInput, "")
-	case profile.Group == cell.NoGroup:
-		return cell.NotTried(play.SecondInstance, cell.NoMember, "")
-	case profile.Group == cell.StaticGroup && profile.Request != nil:
-		return cell.NotTried(play.SecondInstance, "it is a static member", "")
-	case profile.Group == cell.StaticGroup && profile.Instances == instancesNotSet:
-		return cell.NotTried(play.SecondInstance, "it is a static member, so each instance needs its own group.instance.id, with {instance}", "--instances 2")
+		return trial.NotTried(play.SecondInstance, trial.NoInput, "")
+	case profile.Group == trial.NoGroup:
+		return trial.NotTried(play.SecondInstance, trial.NoMember, "")
+	case profile.Group == trial.StaticGroup && profile.Request != nil:
+		return trial.NotTried(play.SecondInstance, "it is a static member", "")
+	case profile.Group == trial.StaticGroup && profile.Instances == instancesNotSet:
+		return trial.NotTried(play.SecondInstance, "it is a static member, so each instance needs its own group.instance.id, with {instance}", "--instances 2")
 	case profile.FixedAddress:
-		return cell.NotTried(play.SecondInstance, play.OneAddress, "")
+		return trial.NotTried(play.SecondInstance, play.OneAddress, "")
 	}
 	return nil
 }

@@ -3,8 +3,9 @@ package faults
 import (
 	"slices"
 
+	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 )
 
 // This file chooses the cells that find the most bugs. They run first, and --quick runs only them. The choice follows from the plan alone, so
@@ -21,7 +22,7 @@ var (
 		faultRetryTopic, faultLateRetry, faultResent,
 	}
 	quickInApplication = []string{
-		"produce/before/kill", "produce/before/fatal", "end_txn/after/kill", "fetch/after/pause", FaultBacklog, cell.Garbage, cell.Twice, cell.SlowCommit, cell.LostUpdate,
+		"produce/before/kill", "produce/before/fatal", "end_txn/after/kill", "fetch/after/pause", FaultBacklog, cell.Garbage, cell.Twice, trial.SlowCommit, trial.LostUpdate,
 	}
 	quickIfEnding = []string{
 		"*/after/disconnect/first", "*/after/retriable/first", "produce/after/delay/first", "end_txn/after/delay/first", "produce/before/fatal/first", cell.Outage, cell.Lose,
@@ -29,9 +30,9 @@ var (
 )
 
 // MarkQuick sets IsQuick in the plan of a service or an application. Each kind of record or request gets a cell in each process that has any for it.
-func MarkQuick(plan []cell.Trial) {
+func MarkQuick(plan []trial.Trial) {
 	type group struct{ process, kind string }
-	groupOf := func(t cell.Trial) group {
+	groupOf := func(t trial.Trial) group {
 		if isInApplication(t.Cell) && t.Position != cell.First { // the position of the cell is its route
 			return group{t.Process, t.Route()}
 		}
@@ -53,7 +54,7 @@ func MarkQuick(plan []cell.Trial) {
 }
 
 // runsByDefault reports whether a cell runs without a pattern that names it, as far as the cell alone shows.
-func runsByDefault(t cell.Trial) bool {
+func runsByDefault(t trial.Trial) bool {
 	if !t.IsFirst() {
 		return false // the positions middle and last have not been seen to find more bugs
 	}
@@ -64,14 +65,14 @@ func runsByDefault(t cell.Trial) bool {
 }
 
 // MarkQuickEnded is MarkQuick for a program that ends.
-func MarkQuickEnded(plan []cell.Trial) {
+func MarkQuickEnded(plan []trial.Trial) {
 	for i, t := range plan {
 		plan[i].IsQuick = slices.ContainsFunc(quickIfEnding, t.Matches)
 	}
 }
 
 // findsMost reports whether a cell of a plan is among those that find the most bugs.
-func findsMost(t cell.Trial, plan []cell.Trial) bool {
+func findsMost(t trial.Trial, plan []trial.Trial) bool {
 	if slices.ContainsFunc(quickWithFlag, t.Matches) || isAtStream(t.Cell) {
 		return true
 	}
@@ -81,9 +82,9 @@ func findsMost(t cell.Trial, plan []cell.Trial) bool {
 	return findsMostInService(t, plan)
 }
 
-func findsMostInService(t cell.Trial, plan []cell.Trial) bool {
+func findsMostInService(t trial.Trial, plan []trial.Trial) bool {
 	processHasCell := func(pattern string) bool {
-		return slices.ContainsFunc(plan, func(other cell.Trial) bool { return other.Process == t.Process && other.Matches(pattern) })
+		return slices.ContainsFunc(plan, func(other trial.Trial) bool { return other.Process == t.Process && other.Matches(pattern) })
 	}
 	switch {
 	case t.Fault == faultMidPoll:
@@ -100,22 +101,22 @@ func findsMostInService(t cell.Trial, plan []cell.Trial) bool {
 	return slices.ContainsFunc(quickInService, t.Matches)
 }
 
-func findsMostInApplication(t cell.Trial, plan []cell.Trial) bool {
+func findsMostInApplication(t trial.Trial, plan []trial.Trial) bool {
 	if isNamedAfterDependency(t) {
 		return isQuickAtRequest(t)
 	}
 	if t.IsAtCommit() { // the kills at the consumer's writes find the same, if it has any
-		isAtConsumerWrite := func(other cell.Trial) bool { return other.IsAfterFetch && other.Process == t.Process }
+		isAtConsumerWrite := func(other trial.Trial) bool { return other.IsAfterFetch && other.Process == t.Process }
 		return !slices.ContainsFunc(plan, isAtConsumerWrite)
 	}
 	return slices.ContainsFunc(quickInApplication, t.Matches)
 }
 
 // isNamedAfterDependency holds for DATABASE_URL/after/cut/2, but not for request/before/twice, which may also hold a call.
-func isNamedAfterDependency(t cell.Trial) bool { return t.API == t.Point.Dependency }
+func isNamedAfterDependency(t trial.Trial) bool { return t.API == t.Point.Dependency }
 
 // isQuickAtCall chooses an error at each call outside a transaction, and a lost response at each write that lasts.
-func isQuickAtCall(t cell.Trial) bool {
+func isQuickAtCall(t trial.Trial) bool {
 	at := t.Point.Call
 	switch t.Fault {
 	case cell.Outage, faultOvertaken, faultRetryTopic, faultLateRetry:
@@ -127,7 +128,7 @@ func isQuickAtCall(t cell.Trial) bool {
 }
 
 // isQuickAtRequest chooses the quick cells at a write of an application: a kill after it, and an error before it.
-func isQuickAtRequest(t cell.Trial) bool {
+func isQuickAtRequest(t trial.Trial) bool {
 	isConsumer := t.IsAfterFetch
 	switch t.Fault {
 	case cell.Kill: // a consumer is also killed before its write, because a timer may have committed by then

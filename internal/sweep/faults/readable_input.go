@@ -4,9 +4,10 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/faults/unstorable"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/note"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
@@ -17,23 +18,23 @@ var (
 	unstorableFault  = readableInputFault(cell.Unstorable, storesJSON, unstorableLike)
 )
 
-func readsJSON(profile *cell.Profile) bool {
-	return profile.HasJSONInput && profile.Has(cell.NeedsInput)
+func readsJSON(profile *trial.Profile) bool {
+	return profile.HasJSONInput && profile.Has(trial.NeedsInput)
 }
 
-func storesJSON(profile *cell.Profile) bool { return readsJSON(profile) && writesToDatabase(profile) }
+func storesJSON(profile *trial.Profile) bool { return readsJSON(profile) && writesToDatabase(profile) }
 
 // readableInputFault is badInputFault for a record that a correct program may also accept. That may rightly change what it does with later
 // records, as when one more order takes the last item. So the record first comes alone, and among good ones only if it is not accepted.
 // valueLike returns its value, and Recording.BadRecord.
-func readableInputFault(name string, applies func(*cell.Profile) bool, valueLike func(p *play.Player, input int) ([]byte, string)) *Fault {
+func readableInputFault(name string, applies func(*trial.Profile) bool, valueLike func(p *play.Player, input int) ([]byte, string)) *Fault {
 	f := badInputFault(name, nil)
 	f.Applies, f.AtRequest, f.MayGiveUp, f.BlockNote = applies, nil, true, note.AnyBlock
 	f.Parts = func(c cell.Cell) []cell.Cell {
 		return []cell.Cell{c.WithFault(c.API, c.Phase, cell.Garbage)}
 	}
 	cells := f.Cells
-	f.Cells = func(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
+	f.Cells = func(profile *trial.Profile) ([]trial.Trial, []trial.Untried) {
 		if !applies(profile) {
 			return nil, nil
 		}
@@ -66,7 +67,7 @@ func unstorableLike(p *play.Player, input int) (value []byte, description string
 	if in.IsJSONObject(input) {
 		model = in.Records[input].Value
 	}
-	rejectsZero := slices.ContainsFunc(p.Base.Profile.Calls, func(c cell.Calls) bool { return c.Kind.RejectsZeroByte() })
+	rejectsZero := slices.ContainsFunc(p.Base.Profile.Calls, func(c trial.Calls) bool { return c.Kind.RejectsZeroByte() })
 	value, changes := unstorable.Copy(model, samples, rejectsZero)
 	description = "a copy of an input record" // whose other fields may have secrets
 	if len(changes) > 0 {

@@ -3,10 +3,11 @@ package faults
 import (
 	"cmp"
 
+	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge/cause"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trace"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 	"github.com/fencepostmq/fencepost/internal/sweep/play/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/program/pace"
@@ -18,11 +19,11 @@ const faultRebalance = "rebalance"
 // rebalanceFault lets the group rebalance while records are in memory.
 var rebalanceFault = &Fault{
 	Name: faultRebalance, Class: cell.ClassStop, Moment: "the group rebalanced while records were in memory", Tried: "a rebalance", Slow: true, Cause: causeOfOrderlyRebalance,
-	Cells: func(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
+	Cells: func(profile *trial.Profile) ([]trial.Trial, []trial.Untried) {
 		if why := whyNoRebalance(profile); why != "" {
-			return nil, cell.NotTried("a rebalance", why, "")
+			return nil, trial.NotTried("a rebalance", why, "")
 		}
-		return cell.Scripted("fetch", cell.After, faultRebalance), nil
+		return trial.Scripted("fetch", cell.After, faultRebalance), nil
 	},
 	Script: func(p *play.Player) {
 		p.Begin()
@@ -32,10 +33,10 @@ var rebalanceFault = &Fault{
 	},
 	Lenient: isInApplication, Breaks: damage,
 	AtRequest: &AtRequest{
-		Moment: "the group of " + cell.TheProcess + " rebalanced while it worked on the record",
-		Cells: func(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
+		Moment: "the group of " + trial.TheProcess + " rebalanced while it worked on the record",
+		Cells: func(profile *trial.Profile) ([]trial.Trial, []trial.Untried) {
 			if why := whyNoRebalance(profile); why != "" {
-				return nil, cell.NotTried("a rebalance"+profile.OfProcess(), why, "")
+				return nil, trial.NotTried("a rebalance"+profile.OfProcess(), why, "")
 			}
 			return profile.HitWork("a rebalance", faultRebalance)
 		},
@@ -59,12 +60,12 @@ func rebalanceAtWork(q *play.RequestPlayer) {
 	q.Trap.Release()
 }
 
-func whyNoRebalance(profile *cell.Profile) string {
+func whyNoRebalance(profile *trial.Profile) string {
 	switch {
 	case profile.Records == 0:
-		return cell.NoInput
-	case profile.Group == cell.NoGroup:
-		return cell.NoMember
+		return trial.NoInput
+	case profile.Group == trial.NoGroup:
+		return trial.NoMember
 	case profile.IsShareConsumer():
 		return "a share group has none"
 	case profile.Upstream:
@@ -111,7 +112,7 @@ func heartbeatRequest(v *stage.Snapshot) string {
 // holdHeartbeat waits for the next heartbeat, and holds it. The trap is nil if the run has failed.
 func holdHeartbeat(p *play.Player) stage.Trap {
 	v := p.AwaitGoal(pace.GotInput)
-	hold := p.Stage.Arm(cell.Point{Phase: cell.Before, Requests: heartbeatRequest(v) + " name=sweep-rebalance"}, cell.Hold)
+	hold := p.Stage.Arm(trial.Point{Phase: cell.Before, Requests: heartbeatRequest(v) + " name=sweep-rebalance"}, trial.Hold)
 	p.AwaitFor(p.Spec.Timers.Stalled, func(*stage.Snapshot) bool { return hold.Fired() > 0 })
 	return hold
 }

@@ -3,12 +3,13 @@ package faults
 import (
 	"slices"
 
+	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 )
 
@@ -20,7 +21,7 @@ var replayFault = &Fault{
 }
 
 // Replay returns the trial that delivers all input a second time, and reports whether that can show anything.
-func Replay(b *baseline.Baseline) (t cell.Trial, applies bool) {
+func Replay(b *baseline.Baseline) (t trial.Trial, applies bool) {
 	profile := &b.Profile
 	if b.Program == spec.Application || len(profile.Kinds) == 0 {
 		return t, false // there is no input record with an effect
@@ -31,7 +32,7 @@ func Replay(b *baseline.Baseline) (t cell.Trial, applies bool) {
 	if profile.Upstream {
 		return t, false // the sweep does not set a group back in a real cluster
 	}
-	t = cell.Scripted("input", cell.After, cell.Replay)[0]
+	t = trial.Scripted("input", cell.After, cell.Replay)[0]
 	if len(profile.Processes) > 0 {
 		t.Process = profile.Processes[0].Name
 	}

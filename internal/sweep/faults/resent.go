@@ -4,11 +4,12 @@ import (
 	"slices"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 	"github.com/fencepostmq/fencepost/internal/sweep/play/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/program/pace"
@@ -24,15 +25,15 @@ const (
 var resentFault = &Fault{
 	Name: faultResent, Class: cell.ClassStop, Moment: "a handled record came again at a new offset, before and after a restart", Tried: resentTried,
 	Script: playResent, Judge: judge.ProblemsOfResent, Notes: judge.NotesOfResent, Slow: true, Lenient: always, Breaks: damage,
-	Applies: func(profile *cell.Profile) bool { return profile.Reads() && profile.ForbidsDuplicates },
-	Cells: func(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
+	Applies: func(profile *trial.Profile) bool { return profile.Reads() && profile.ForbidsDuplicates },
+	Cells: func(profile *trial.Profile) ([]trial.Trial, []trial.Untried) {
 		switch {
 		case profile.Records == 0 || !profile.ForbidsDuplicates:
 			return nil, nil
 		case profile.LeavesBatch:
-			return nil, cell.NotTried(resentTried, "its last records may wait for a full batch; set its batch size to 1", "")
+			return nil, trial.NotTried(resentTried, "its last records may wait for a full batch; set its batch size to 1", "")
 		}
-		return cell.Scripted("input", cell.After, faultResent), nil
+		return trial.Scripted("input", cell.After, faultResent), nil
 	},
 }
 

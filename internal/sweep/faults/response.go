@@ -3,11 +3,12 @@ package faults
 import (
 	"slices"
 
+	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge/cause"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trace"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 	"github.com/fencepostmq/fencepost/internal/sweep/program/pace"
 )
@@ -16,13 +17,13 @@ const faultResponse = string(dependency.Respond)
 
 // responseFault gives a call the user's response in place of the server's. The response is about one record, so the call must not have others.
 var responseFault = &Fault{
-	Name: faultResponse, Class: cell.ClassFailure, Needs: cell.NeedsWrite, Moment: "the response of --response came {}", Script: playResponse,
+	Name: faultResponse, Class: cell.ClassFailure, Needs: trial.NeedsWrite, Moment: "the response of --response came {}", Script: playResponse,
 	Applies: never, // only the user knows whether a server has such errors
-	AtRequest: &AtRequest{Cells: func(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
-		return profile.HitCalls(getsResponse(profile), cell.NewHit(cell.Before, faultResponse, cell.Action(dependency.Respond), "")), whyNoResponse(profile)
+	AtRequest: &AtRequest{Cells: func(profile *trial.Profile) ([]trial.Trial, []trial.Untried) {
+		return profile.HitCalls(getsResponse(profile), trial.NewHit(cell.Before, faultResponse, trial.Action(dependency.Respond), "")), whyNoResponse(profile)
 	}},
-	Cells: func(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
-		return profile.AtCalls(cell.Before, faultResponse, cell.Action(dependency.Respond), getsResponse(profile)), whyNoResponse(profile)
+	Cells: func(profile *trial.Profile) ([]trial.Trial, []trial.Untried) {
+		return profile.AtCalls(cell.Before, faultResponse, trial.Action(dependency.Respond), getsResponse(profile)), whyNoResponse(profile)
 	},
 	Cause: func(e *cause.Evidence) *cause.Cause {
 		if !isCommittedPastFailure(e) {
@@ -36,30 +37,30 @@ var responseFault = &Fault{
 }
 
 // whyNoResponse names the flag if the process calls an API, and the user has given no response at all.
-func whyNoResponse(profile *cell.Profile) []cell.Untried {
-	if len(profile.Responses) > 0 || !hasCall(profile, cell.After, cell.IsHTTP) {
+func whyNoResponse(profile *trial.Profile) []trial.Untried {
+	if len(profile.Responses) > 0 || !hasCall(profile, cell.After, trial.IsHTTP) {
 		return nil
 	}
-	return cell.UsuallyNotTried("an error inside status 200", "", "--response")
+	return trial.UsuallyNotTried("an error inside status 200", "", "--response")
 }
 
 // getsResponse returns a test for the calls that get the user's response: the effects at a dependency that --response names.
-func getsResponse(profile *cell.Profile) func(*cell.Calls, dependency.Point) bool {
-	return func(c *cell.Calls, at dependency.Point) bool {
+func getsResponse(profile *trial.Profile) func(*trial.Calls, dependency.Point) bool {
+	return func(c *trial.Calls, at dependency.Point) bool {
 		return slices.Contains(profile.Responses, c.Dependency) && isEffect(profile)(c, at)
 	}
 }
 
 // isEffect chooses the calls that --calls names, or else those that write, or else all.
-func isEffect(profile *cell.Profile) func(*cell.Calls, dependency.Point) bool {
+func isEffect(profile *trial.Profile) func(*trial.Calls, dependency.Point) bool {
 	isNamed := func(p dependency.Point) bool {
 		return slices.ContainsFunc(profile.CallPatterns, func(pattern string) bool { return recording.MatchesCall(pattern, p.Text) })
 	}
-	return func(c *cell.Calls, at dependency.Point) bool {
+	return func(c *trial.Calls, at dependency.Point) bool {
 		if slices.ContainsFunc(c.Points, isNamed) {
 			return isNamed(at)
 		}
-		return at.Writes || !cell.HasWrite(c.Points)
+		return at.Writes || !trial.HasWrite(c.Points)
 	}
 }
 

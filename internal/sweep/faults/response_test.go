@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 )
 
 func TestResponseCells(t *testing.T) {
@@ -18,8 +18,8 @@ func TestResponseCells(t *testing.T) {
 		"two write":         {[]dependency.Point{get, token, bulk}, nil, []string{"API/before/response/2", "API/before/response/3"}},
 		"none writes":       {[]dependency.Point{get}, nil, []string{"API/before/response/1"}},
 	} {
-		calls := []cell.Calls{{Dependency: "OTHER", Points: c.points}, {Dependency: "API", Points: c.points}}
-		trials, _ := responseFault.Cells(&cell.Profile{Calls: calls, Responses: []string{"API"}, CallPatterns: c.patterns})
+		calls := []trial.Calls{{Dependency: "OTHER", Points: c.points}, {Dependency: "API", Points: c.points}}
+		trials, _ := responseFault.Cells(&trial.Profile{Calls: calls, Responses: []string{"API"}, CallPatterns: c.patterns})
 		var got []string
 		for _, trial := range trials {
 			got = append(got, trial.Name())

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline/shortfall"
@@ -12,10 +13,10 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/compare/naming"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trace"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 	"github.com/fencepostmq/fencepost/internal/sweep/play/stage"
 )
@@ -25,17 +26,17 @@ const faultRetryTopic = "retry-topic"
 // retryTopicFault fails a call of two records, so that they go to a retry topic, and holds the second call of the earlier one. If a commit
 // in that topic passes the record meanwhile, the program is killed, and the call is dropped.
 var retryTopicFault = &Fault{
-	Name: faultRetryTopic, Class: cell.ClassStop, Needs: cell.NeedsWrite, Moment: "a failure {} sent a record to a retry topic, and its next call was held", Tried: "a slow retry", Untried: "a retry topic",
-	Cells: retryTopicCells, Script: playRetryTopic, Follows: showsRetryTopic, Applies: func(profile *cell.Profile) bool { return profile.Reads() && writesToDependency(profile) },
+	Name: faultRetryTopic, Class: cell.ClassStop, Needs: trial.NeedsWrite, Moment: "a failure {} sent a record to a retry topic, and its next call was held", Tried: "a slow retry", Untried: "a retry topic",
+	Cells: retryTopicCells, Script: playRetryTopic, Follows: showsRetryTopic, Applies: func(profile *trial.Profile) bool { return profile.Reads() && writesToDependency(profile) },
 	Lenient: always, Breaks: losses,
 	// A retry topic changes the order of the work, and with it fields such as a running total. With Compare, those are not judged.
 	Aim: shortfall.Aim{Compare: func(b *baseline.Baseline, outputs compare.Run) []compare.Finding { return b.Reference.Compare(outputs) }},
 }
 
 // retryTopicCells returns a cell at each call, with the failure that fits its dependency: a cut connection, or status 503.
-func retryTopicCells(profile *cell.Profile) (all []cell.Trial, _ []cell.Untried) {
+func retryTopicCells(profile *trial.Profile) (all []trial.Trial, _ []trial.Untried) {
 	for _, failure := range []dependency.Action{dependency.Cut, dependency.Unavailable} {
-		all = append(all, profile.AtCalls(cell.Before, faultRetryTopic, cell.Action(failure), func(c *cell.Calls, _ dependency.Point) bool {
+		all = append(all, profile.AtCalls(cell.Before, faultRetryTopic, trial.Action(failure), func(c *trial.Calls, _ dependency.Point) bool {
 			return c.Kind.Failure() == failure && c.Dependency != spec.RegistryVariable // a client asks the registry only once
 		})...)
 	}
@@ -44,7 +45,9 @@ func retryTopicCells(profile *cell.Profile) (all []cell.Trial, _ []cell.Untried)
 
 // showsRetryTopic reports whether r is a cell with one failed call, a cut or a 503, after which the program wrote a record to a retry topic.
 func showsRetryTopic(r *recording.Recording, b *baseline.Baseline) bool {
-	hasFailed := func(c cell.Calls) bool { return c.Dependency == r.Cell.API && string(c.Kind.Failure()) == r.Cell.Fault }
+	hasFailed := func(c trial.Calls) bool {
+		return c.Dependency == r.Cell.API && string(c.Kind.Failure()) == r.Cell.Fault
+	}
 	return r.Cell.Phase == cell.Before && slices.ContainsFunc(b.Profile.Calls, hasFailed) && len(retryWrites(r.Acts, &r.Trace, r.Name, b)) > 0
 }
 
@@ -142,7 +145,7 @@ const maxCallsAtOnce = 16
 func (r *heldRetry) arm(nth int) {
 	at := r.Trial.Point
 	at.Call.Nth, at.Call.Instance = nth, dependency.AnyInstance
-	trap, ok := r.Stage.Arm(at, cell.Hold).(stage.CallTrap)
+	trap, ok := r.Stage.Arm(at, trial.Hold).(stage.CallTrap)
 	if ok { // nil after an error
 		r.spares = append(r.spares, trap)
 	}

@@ -5,13 +5,13 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trace"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 )
 
 // AloneAt returns a trial in which the fault of another hits a record that comes alone, see play.Alone. If no record is known, it takes the
 // first one with an effect. ok is false for a fault that needs several records, or a second instance.
-func AloneAt(t cell.Trial, record lists.Position, b *baseline.Baseline) (_ cell.Trial, ok bool) {
+func AloneAt(t trial.Trial, record lists.Position, b *baseline.Baseline) (_ trial.Trial, ok bool) {
 	f, isAtCall := Of(t.Cell), t.Point.Dependency != ""
 	isAtRequest := t.Point.Requests != "" && t.API != "fetch" && t.IsFirst() && slices.Contains([]*Fault{killFault, fatalFault, disconnectFault, outageFault}, f)
 	if f.TwoInstances || f.Follows != nil || t.InputEnd > 0 || !isAtCall && !isAtRequest {

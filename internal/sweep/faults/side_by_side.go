@@ -3,11 +3,12 @@ package faults
 import (
 	"slices"
 
+	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge/cause"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trace"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 	"github.com/fencepostmq/fencepost/internal/sweep/play/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/program/lifecycle"
@@ -24,16 +25,16 @@ var sideBySideFault = &Fault{
 	Name: faultSideBySide, Class: cell.ClassTwoInstances, Moment: "two instances ran side by side", Tried: sideBySide,
 	Script: playSideBySide, Cause: causeOfTwoInstances, TwoInstances: true, Slow: true, Lenient: always, Breaks: damage,
 	Applies: mayRunTwice,
-	Cells: func(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
+	Cells: func(profile *trial.Profile) ([]trial.Trial, []trial.Untried) {
 		switch {
 		case profile.Instances == instancesNotSet:
-			return nil, cell.UsuallyNotTried(sideBySide, "", "--instances 2")
+			return nil, trial.UsuallyNotTried(sideBySide, "", "--instances 2")
 		case profile.Instances != 2:
 			return nil, nil
 		case profile.FixedAddress:
-			return nil, cell.NotTried(sideBySide, play.OneAddress, "")
+			return nil, trial.NotTried(sideBySide, play.OneAddress, "")
 		}
-		return cell.Scripted("start", cell.After, faultSideBySide), nil
+		return trial.Scripted("start", cell.After, faultSideBySide), nil
 	},
 }
 
@@ -42,7 +43,7 @@ const slowProduce = "delay 1s"
 
 func playSideBySide(p *play.Player) {
 	s := p.Stage
-	s.Arm(cell.Point{Phase: cell.Before, Requests: "produce" + p.Base.Profile.ProduceTarget().Conditions}, slowProduce)
+	s.Arm(trial.Point{Phase: cell.Before, Requests: "produce" + p.Base.Profile.ProduceTarget().Conditions}, slowProduce)
 	p.StartBoth()
 	if p.Spec.Input.Len() > 0 {
 		awaitBoth(p)
@@ -84,9 +85,9 @@ func awaitBoth(p *play.Player) {
 }
 
 // hasPartitions reports whether one of two instances has got its share of the partitions.
-func hasPartitions(profile *cell.Profile, life *trace.Life) bool {
+func hasPartitions(profile *trial.Profile, life *trace.Life) bool {
 	isReading := len(life.Positions) > 0
-	if profile.Group == cell.NoGroup {
+	if profile.Group == trial.NoGroup {
 		return isReading
 	}
 	mayIdle := profile.Partitions < 2 // one of the two members gets no partition

@@ -3,9 +3,10 @@ package faults
 import (
 	"cmp"
 
+	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge/cause"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/note"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 	"github.com/fencepostmq/fencepost/internal/sweep/program/pace"
 )
@@ -14,18 +15,18 @@ const faultSigterm = "sigterm"
 
 // sigtermFault stops the program just after it has fetched records, as a deployment does.
 var sigtermFault = &Fault{
-	Name: faultSigterm, Moment: "the program got SIGTERM while it worked", Tried: "SIGTERM", Class: cell.ClassStop, Needs: cell.NeedsWrite,
-	Applies: func(profile *cell.Profile) bool { return profile.Reads() || produces(profile) },
-	Cells: func(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
+	Name: faultSigterm, Moment: "the program got SIGTERM while it worked", Tried: "SIGTERM", Class: cell.ClassStop, Needs: trial.NeedsWrite,
+	Applies: func(profile *trial.Profile) bool { return profile.Reads() || produces(profile) },
+	Cells: func(profile *trial.Profile) ([]trial.Trial, []trial.Untried) {
 		switch {
-		case !profile.Has(cell.NeedsInput) && !profile.Reads() && produces(profile):
-			return nil, cell.NotTried("SIGTERM"+profile.OfProcess(), noReader, "")
-		case !profile.Has(cell.NeedsInput):
+		case !profile.Has(trial.NeedsInput) && !profile.Reads() && produces(profile):
+			return nil, trial.NotTried("SIGTERM"+profile.OfProcess(), noReader, "")
+		case !profile.Has(trial.NeedsInput):
 			return nil, nil
 		case profile.Records == 0:
-			return cell.Scripted("start", cell.After, faultSigterm), nil
+			return trial.Scripted("start", cell.After, faultSigterm), nil
 		}
-		return cell.Scripted("fetch", cell.After, faultSigterm), nil
+		return trial.Scripted("fetch", cell.After, faultSigterm), nil
 	},
 	Script: func(p *play.Player) {
 		p.Begin()
@@ -38,7 +39,7 @@ var sigtermFault = &Fault{
 		p.Finish()
 	},
 	AtRequest: &AtRequest{
-		Moment: cell.TheProcess + " got SIGTERM while a Produce was held", Cells: cell.AtProduce(cell.NewHit(cell.Before, faultSigterm, cell.Withhold, cell.FirstAttempt)),
+		Moment: trial.TheProcess + " got SIGTERM while a Produce was held", Cells: trial.AtProduce(trial.NewHit(cell.Before, faultSigterm, trial.Withhold, trial.FirstAttempt)),
 		AtTrap: (*play.RequestPlayer).TerminateAtTrap,
 	},
 	Cause: func(e *cause.Evidence) *cause.Cause {

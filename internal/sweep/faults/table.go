@@ -4,15 +4,17 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/fencepostmq/fencepost/internal/cell"
+	"github.com/fencepostmq/fencepost/internal/ended"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
 // Plan returns all trials of a service or an application, also those that run only on request, and what does not apply to it.
-func Plan(profile *cell.Profile) (all []cell.Trial, left []cell.Untried) {
+func Plan(profile *trial.Profile) (all []trial.Trial, left []trial.Untried) {
 	isAnswered := map[processFault]bool{} // the fault has given the process a cell, or a reason for none
 	for _, part := range profile.Parts() {
 		for _, f := range table {
@@ -37,7 +39,7 @@ func Plan(profile *cell.Profile) (all []cell.Trial, left []cell.Untried) {
 
 // thinOut names the process in its trials, and drops or marks the trials that would find the same bugs as others.
 // profile is that of the whole program, and part that of the process.
-func thinOut(profile, part *cell.Profile, trials []cell.Trial) (kept []cell.Trial) {
+func thinOut(profile, part *trial.Profile, trials []trial.Trial) (kept []trial.Trial) {
 	for _, t := range trials {
 		t.Process = part.Process.Name
 		isAtCall := t.Point.Dependency != "" && !isAtStream(t.Cell)
@@ -57,17 +59,17 @@ func thinOut(profile, part *cell.Profile, trials []cell.Trial) (kept []cell.Tria
 const noReader = "it does not read the input"
 
 // leftForAll returns the entries for "not tried" that no single fault reports, because they are about the program as a whole.
-func leftForAll(profile *cell.Profile) (left []cell.Untried) {
+func leftForAll(profile *trial.Profile) (left []trial.Untried) {
 	if profile.Requests != nil {
-		return append(whyNotTwice(profile), cell.Untried{What: "direct calls between your processes", Why: "only calls to Kafka and to a dependency get faults", IsUsual: true})
+		return append(whyNotTwice(profile), trial.Untried{What: "direct calls between your processes", Why: "only calls to Kafka and to a dependency get faults", IsUsual: true})
 	}
 	for _, name := range profile.BulkCalls {
-		left = append(left, cell.Untried{What: "an error for a single item of a call to " + name, Why: "a call with several records fails only as a whole"})
+		left = append(left, trial.Untried{What: "an error for a single item of a call to " + name, Why: "a call with several records fails only as a whole"})
 	}
 	// Only the first process gets a second instance. For a further process that reads a topic, the function omitted says so.
 	for _, s := range profile.Processes[min(1, len(profile.Processes)):] {
 		if len(s.Inputs) == 0 {
-			left = append(left, cell.Untried{What: "a second instance of " + s.Name, Why: noReader})
+			left = append(left, trial.Untried{What: "a second instance of " + s.Name, Why: noReader})
 		}
 	}
 	return left
@@ -75,30 +77,30 @@ func leftForAll(profile *cell.Profile) (left []cell.Untried) {
 
 // PossibleServiceTrials returns the trials that a service can have, without running one. It plans three imaginary services that make every
 // kind of request and call: an ordinary consumer, a share consumer, and a service without input.
-func PossibleServiceTrials(brokers int, upstream bool, dependencies ...string) (all []cell.Trial) {
-	profile := cell.Profile{
-		Workload: cell.Workload{Produces: 3, Commits: 3, TxnEnds: 3, Brokers: brokers, Upstream: upstream}, TxnCommits: 3,
-		Inputs: []string{"*"}, Group: cell.DynamicGroup, Records: 1, Partitions: 2, HasWords: true, ForbidsDuplicates: true, Disturbs: true, Instances: 2, Responses: dependencies,
+func PossibleServiceTrials(brokers int, upstream bool, dependencies ...string) (all []trial.Trial) {
+	profile := trial.Profile{
+		Workload: ended.Workload{Produces: 3, Commits: 3, TxnEnds: 3, Brokers: brokers, Upstream: upstream}, TxnCommits: 3,
+		Inputs: []string{"*"}, Group: trial.DynamicGroup, Records: 1, Partitions: 2, HasWords: true, ForbidsDuplicates: true, Disturbs: true, Instances: 2, Responses: dependencies,
 		Outputs: []string{"*"}, SentTogether: map[string]int32{"*": 1}, IsOrdered: true,
 	}
 	for _, name := range dependencies {
-		profile.Calls = append(profile.Calls, cell.Calls{Dependency: name, Kind: dependency.HTTP, Points: slices.Repeat([]dependency.Point{{Writes: true}}, dependency.MaxPoints), Streams: anyStream})
+		profile.Calls = append(profile.Calls, trial.Calls{Dependency: name, Kind: dependency.HTTP, Points: slices.Repeat([]dependency.Point{{Writes: true}}, dependency.MaxPoints), Streams: anyStream})
 	}
 	shared, withoutInput := profile, profile
 	shared.Acknowledges, withoutInput.Records = 3, 0
-	var trials []cell.Trial
-	for _, profile := range []*cell.Profile{&profile, &shared, &withoutInput} {
+	var trials []trial.Trial
+	for _, profile := range []*trial.Profile{&profile, &shared, &withoutInput} {
 		planned, _ := Plan(profile)
 		trials = append(trials, planned...)
 	}
 	// The plans above have no late retry and no deadlock, because those need two records for one row, or real SQL. They have no last write and no JSON.
 	// They have an outage and mid-poll only at the first call.
-	trials = append(trials, cell.Scripted("produce", cell.Before, faultLateRetry)...)
-	trials = slices.Concat(trials, cell.Scripted("produce", cell.Before, faultMidPoll), possibleLastWrites(dependencies))
+	trials = append(trials, trial.Scripted("produce", cell.Before, faultLateRetry)...)
+	trials = slices.Concat(trials, trial.Scripted("produce", cell.Before, faultMidPoll), possibleLastWrites(dependencies))
 	for _, fault := range []string{faultLateRetry, cell.Deadlock, cell.Outage, cell.SigtermInOutage, faultMidPoll} {
 		trials = append(trials, atAnyCall(fault, dependencies)...)
 	}
-	trials = slices.Concat(trials, cell.Scripted("input", cell.Before, cell.EmptyObject), cell.Scripted("input", cell.Before, cell.Unstorable))
+	trials = slices.Concat(trials, trial.Scripted("input", cell.Before, cell.EmptyObject), trial.Scripted("input", cell.Before, cell.Unstorable))
 	names := make(map[string]bool)
 	for _, t := range trials {
 		if !names[t.Name()] {
@@ -110,10 +112,10 @@ func PossibleServiceTrials(brokers int, upstream bool, dependencies ...string) (
 }
 
 // atAnyCall returns the cells that a fault can have if it chooses one call.
-func atAnyCall(fault string, dependencies []string) (all []cell.Trial) {
+func atAnyCall(fault string, dependencies []string) (all []trial.Trial) {
 	for _, name := range dependencies {
 		for n := range dependency.MaxPoints {
-			all = append(all, cell.Trial{Cell: cell.New(name, cell.Before, fault, strconv.Itoa(n+1), "")})
+			all = append(all, trial.Trial{Cell: cell.New(name, cell.Before, fault, strconv.Itoa(n+1), "")})
 		}
 	}
 	return all
@@ -121,39 +123,39 @@ func atAnyCall(fault string, dependencies []string) (all []cell.Trial) {
 
 // PossibleRequestTrials returns the trials that an application can have, without running one. It plans an imaginary HTTP request that
 // causes every kind of write, and has a consumer.
-func PossibleRequestTrials(dependencies []string) []cell.Trial {
-	r := cell.RequestProfile{
-		Label: "POST /", Route: "POST", HasKey: true, First: &cell.Point{Requests: "produce"},
-		Processes: []cell.ProcessProfile{{Outputs: []string{"*"}, Produces: 1, Commits: 1, TxnEnds: 1, Acknowledges: 1}},
+func PossibleRequestTrials(dependencies []string) []trial.Trial {
+	r := trial.RequestProfile{
+		Label: "POST /", Route: "POST", HasKey: true, First: &trial.Point{Requests: "produce"},
+		Processes: []trial.ProcessProfile{{Outputs: []string{"*"}, Produces: 1, Commits: 1, TxnEnds: 1, Acknowledges: 1}},
 	}
-	r.Overlaps = []cell.Overlap{{Fault: cell.SlowCommit, Label: r.Label}, {Fault: cell.LostUpdate, Label: r.Label}}
-	reader := cell.ProcessProfile{Instance: 1, Inputs: []string{"*"}, Commits: 1, Group: cell.DynamicGroup, FirstWork: r.First, IsNew: true}
-	r.Processes, r.Openers = append(r.Processes, reader), map[int]*cell.RequestProfile{1: &r}
+	r.Overlaps = []trial.Overlap{{Fault: trial.SlowCommit, Label: r.Label}, {Fault: trial.LostUpdate, Label: r.Label}}
+	reader := trial.ProcessProfile{Instance: 1, Inputs: []string{"*"}, Commits: 1, Group: trial.DynamicGroup, FirstWork: r.First, IsNew: true}
+	r.Processes, r.Openers = append(r.Processes, reader), map[int]*trial.RequestProfile{1: &r}
 	for _, name := range dependencies {
-		r.Calls = append(r.Calls, cell.Calls{Dependency: name, Kind: dependency.HTTP, Points: []dependency.Point{{Writes: true}}, Streams: anyStream})
+		r.Calls = append(r.Calls, trial.Calls{Dependency: name, Kind: dependency.HTTP, Points: []dependency.Point{{Writes: true}}, Streams: anyStream})
 	}
-	all, _ := Plan(&cell.Profile{Workload: cell.Workload{Produces: 1, Brokers: 2}, Requests: []cell.RequestProfile{r}, Responses: dependencies})
+	all, _ := Plan(&trial.Profile{Workload: ended.Workload{Produces: 1, Brokers: 2}, Requests: []trial.RequestProfile{r}, Responses: dependencies})
 	for _, name := range dependencies {
-		all = append(all, r.Trial(r.Route, cell.NewHit(cell.Before, cell.Deadlock, "", ""), cell.Point{Dependency: name}))
+		all = append(all, r.Trial(r.Route, trial.NewHit(cell.Before, cell.Deadlock, "", ""), trial.Point{Dependency: name}))
 	}
 	return all
 }
 
 // MatchesKill reports whether a pattern matches a kill that stands for the lenient cell c.
 // For example, --allow kill=duplicated also allows duplicates after a pause. The parts of the cell stand for it, too.
-func MatchesKill(profile *cell.Profile, c cell.Cell, pattern string) bool {
+func MatchesKill(profile *trial.Profile, c cell.Cell, pattern string) bool {
 	if slices.ContainsFunc(PartsOf(c), func(part cell.Cell) bool { return part.Matches(pattern) }) {
 		return true
 	}
 	if profile.Requests == nil {
 		// In a service, any kill at a Kafka request counts. Only those kills have a fault rule.
 		kills, _ := killCells(profile)
-		return slices.ContainsFunc(kills, func(t cell.Trial) bool { return t.Rule != "" && t.Matches(pattern) })
+		return slices.ContainsFunc(kills, func(t trial.Trial) bool { return t.Rule != "" && t.Matches(pattern) })
 	}
 	// In an application, the kill must be in the same process and at the same route.
 	hasNoRoute := isBeforeFirstCommit(c) || c.Fault == FaultBacklog // their position is "first"
 	all, _ := Plan(profile)
-	return slices.ContainsFunc(all, func(t cell.Trial) bool {
+	return slices.ContainsFunc(all, func(t trial.Trial) bool {
 		isStrictKill := t.Fault == cell.Kill && !isBeforeFirstCommit(t.Cell)
 		if !isStrictKill || t.Process != c.Process {
 			return false
@@ -171,10 +173,10 @@ func PartsOf(c cell.Cell) []cell.Cell {
 }
 
 // CallOf returns the statement or request at which a cell is, or "".
-func CallOf(profile *cell.Profile, c cell.Cell) string {
+func CallOf(profile *trial.Profile, c cell.Cell) string {
 	if isInApplication(c) {
 		trials, _ := Plan(profile)
-		return trials[slices.IndexFunc(trials, func(t cell.Trial) bool { return t.Name() == c.Name() })].CallText()
+		return trials[slices.IndexFunc(trials, func(t trial.Trial) bool { return t.Name() == c.Name() })].CallText()
 	}
 	if isAtStream(c) {
 		return profile.CallsTo(c.API).Streams[0].Text

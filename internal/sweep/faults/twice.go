@@ -1,9 +1,10 @@
 package faults
 
 import (
+	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare/phrase"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
@@ -15,12 +16,12 @@ const (
 
 // twiceFault sends a request again while its first write is held. The second may wait for a lock that the first has.
 var twiceFault = &Fault{
-	Name: cell.Twice, Class: cell.ClassEqualRequests, Needs: cell.NeedsKey, Tried: twiceAtOnce, Moment: "the request came twice at once, while " + cell.TheProcess + " was about to write",
+	Name: cell.Twice, Class: cell.ClassEqualRequests, Needs: trial.NeedsKey, Tried: twiceAtOnce, Moment: "the request came twice at once, while " + trial.TheProcess + " was about to write",
 	Applies: never, // see whyNotTwice
 	AtRequest: &AtRequest{
-		Cells: func(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
+		Cells: func(profile *trial.Profile) ([]trial.Trial, []trial.Untried) {
 			r := profile.Request
-			return []cell.Trial{r.Trial(r.Route, cell.NewHit(cell.Before, cell.Twice, cell.Hold, ""), *r.First).Named("request", cell.Before)}, nil
+			return []trial.Trial{r.Trial(r.Route, trial.NewHit(cell.Before, cell.Twice, trial.Hold, ""), *r.First).Named("request", cell.Before)}, nil
 		},
 		AtTrap: func(q *play.RequestPlayer) {
 			q.SendDuplicate()
@@ -29,18 +30,18 @@ var twiceFault = &Fault{
 	},
 }
 
-func whyNotTwice(profile *cell.Profile) []cell.Untried {
-	if lists.Every(profile.Requests, func(r cell.RequestProfile) bool { return r.HasKey }) {
+func whyNotTwice(profile *trial.Profile) []trial.Untried {
+	if lists.Every(profile.Requests, func(r trial.RequestProfile) bool { return r.HasKey }) {
 		return nil
 	}
 	if profile.Retries {
-		return cell.NotTried(twiceAtOnce, noKey, suggestKeys(profile))
+		return trial.NotTried(twiceAtOnce, noKey, suggestKeys(profile))
 	}
-	return cell.NotTried(twiceAtOnce+", and a retry", noKey, phrase.JoinClauses(suggestKeys(profile), "--retry for a retry"))
+	return trial.NotTried(twiceAtOnce+", and a retry", noKey, phrase.JoinClauses(suggestKeys(profile), "--retry for a retry"))
 }
 
 // suggestKeys returns the flags for the names that look like a key, or "".
-func suggestKeys(profile *cell.Profile) string {
+func suggestKeys(profile *trial.Profile) string {
 	var flags []string
 	for _, r := range profile.Requests {
 		if r.LikeKey != "" && len(flags) < phrase.MaxListed {

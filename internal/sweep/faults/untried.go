@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/compare/phrase"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
@@ -19,7 +19,7 @@ type processFault struct {
 
 // omitted returns an entry for each fault that applies to a process, but has given it neither a cell nor a reason.
 // The entries are sorted by their reason, so that a report can join them.
-func omitted(profile *cell.Profile, isAnswered map[processFault]bool) (left []cell.Untried) {
+func omitted(profile *trial.Profile, isAnswered map[processFault]bool) (left []trial.Untried) {
 	for _, part := range profile.Parts() {
 		for _, f := range table {
 			if !isAnswered[processFault{f, part.Process.Name}] && f.appliesTo(part) {
@@ -27,20 +27,20 @@ func omitted(profile *cell.Profile, isAnswered map[processFault]bool) (left []ce
 			}
 		}
 	}
-	slices.SortStableFunc(left, func(a, b cell.Untried) int { return cmp.Compare(a.Why, b.Why) })
+	slices.SortStableFunc(left, func(a, b trial.Untried) int { return cmp.Compare(a.Why, b.Why) })
 	return left
 }
 
-func (f *Fault) appliesTo(profile *cell.Profile) bool {
+func (f *Fault) appliesTo(profile *trial.Profile) bool {
 	if f.Applies != nil {
 		return f.Applies(profile)
 	}
 	return profile.Reads()
 }
 
-func whyOmitted(f *Fault, profile *cell.Profile) cell.Untried {
-	u := cell.Untried{What: cmp.Or(f.Untried, f.Tried), Process: profile.Process.Name, Why: "the sweep has no such cell for " + phrase.NameOf(profile.Process.Name)}
-	readsInput := profile.Request == nil && profile.Has(cell.NeedsInput)
+func whyOmitted(f *Fault, profile *trial.Profile) trial.Untried {
+	u := trial.Untried{What: cmp.Or(f.Untried, f.Tried), Process: profile.Process.Name, Why: "the sweep has no such cell for " + phrase.NameOf(profile.Process.Name)}
+	readsInput := profile.Request == nil && profile.Has(trial.NeedsInput)
 	if profile.Reads() && !readsInput { // such as the worker of an application
 		u.Why, u.Flag = phrase.NameOf(profile.Process.Name)+" gets such faults only if it reads the input of a sweep", "--input"
 		u.IsUsual = true
@@ -48,23 +48,23 @@ func whyOmitted(f *Fault, profile *cell.Profile) cell.Untried {
 	return u
 }
 
-func never(*cell.Profile) bool { return false }
+func never(*trial.Profile) bool { return false }
 
-func produces(profile *cell.Profile) bool { return profile.Produces > 0 }
+func produces(profile *trial.Profile) bool { return profile.Produces > 0 }
 
-func writesToBroker(profile *cell.Profile) bool {
+func writesToBroker(profile *trial.Profile) bool {
 	return profile.Produces+profile.Commits+profile.TxnCommits+profile.TxnEnds+profile.Acknowledges > 0
 }
 
 // whyOneBroker returns why a process that writes gets no cell of a fault that needs several brokers, or nil.
-func whyOneBroker(profile *cell.Profile, what string, needsOwnBrokers bool) []cell.Untried {
+func whyOneBroker(profile *trial.Profile, what string, needsOwnBrokers bool) []trial.Untried {
 	switch {
 	case !writesToBroker(profile):
 		return nil
 	case profile.Upstream && (needsOwnBrokers || profile.Brokers <= 1):
-		return cell.NotTried(what, "the cluster is a real one", "")
+		return trial.NotTried(what, "the cluster is a real one", "")
 	case profile.Brokers <= 1:
-		return cell.UsuallyNotTried(FailedBrokers, "", "--brokers 3")
+		return trial.UsuallyNotTried(FailedBrokers, "", "--brokers 3")
 	}
 	return nil
 }

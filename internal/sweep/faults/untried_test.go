@@ -5,24 +5,25 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 )
 
 // shop has an API, and a worker that reads its topic and writes to a database.
-func shop() *cell.Profile {
-	api := cell.ProcessProfile{Name: "api", Instance: 1, Outputs: []string{"orders"}, Produces: 1}
-	worker := cell.ProcessProfile{Name: "worker", Instance: 3, Inputs: []string{"orders"}, Commits: 1, Group: cell.DynamicGroup, IsNew: true}
+func shop() *trial.Profile {
+	api := trial.ProcessProfile{Name: "api", Instance: 1, Outputs: []string{"orders"}, Produces: 1}
+	worker := trial.ProcessProfile{Name: "worker", Instance: 3, Inputs: []string{"orders"}, Commits: 1, Group: trial.DynamicGroup, IsNew: true}
 	write := dependency.Point{Text: "INSERT INTO ledger", Writes: true, Instance: 3}
-	r := cell.RequestProfile{Label: "POST /", Route: "POST", Processes: []cell.ProcessProfile{api, worker}, Calls: []cell.Calls{{Dependency: "DB", Points: []dependency.Point{write}}}}
+	r := trial.RequestProfile{Label: "POST /", Route: "POST", Processes: []trial.ProcessProfile{api, worker}, Calls: []trial.Calls{{Dependency: "DB", Points: []dependency.Point{write}}}}
 	second := r
 	second.Index, second.Route, second.Consuming = 1, "PUT", []string{write.Text}
-	r.Openers = map[int]*cell.RequestProfile{3: &r}
-	return &cell.Profile{Requests: []cell.RequestProfile{r, second}}
+	r.Openers = map[int]*trial.RequestProfile{3: &r}
+	return &trial.Profile{Requests: []trial.RequestProfile{r, second}}
 }
 
-func reasonFor(left []cell.Untried, what string) string {
-	if i := slices.IndexFunc(left, func(u cell.Untried) bool { return u.What == what }); i >= 0 {
+func reasonFor(left []trial.Untried, what string) string {
+	if i := slices.IndexFunc(left, func(u trial.Untried) bool { return u.What == what }); i >= 0 {
 		return left[i].Why + left[i].Flag
 	}
 	return ""
@@ -36,7 +37,7 @@ func TestNewFaultIsNotForgotten(t *testing.T) {
 	if why := reasonFor(left, "a flood"); !strings.HasPrefix(why, "worker gets such faults only if it reads the input") {
 		t.Errorf("in an application, the reason is %q", why)
 	}
-	_, left = Plan(&cell.Profile{Records: 3, Inputs: []string{"orders"}})
+	_, left = Plan(&trial.Profile{Records: 3, Inputs: []string{"orders"}})
 	if why := reasonFor(left, "a flood"); why != "the sweep has no such cell for the program" {
 		t.Errorf("in a service, the reason is %q", why)
 	}

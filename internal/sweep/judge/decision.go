@@ -7,16 +7,17 @@ import (
 	"strings"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/ended"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline/shortfall"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge/cause"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trace"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 )
 
 // Rules are what the fault of a cell changes about its judging.
@@ -44,7 +45,7 @@ type Decision struct {
 	Events   []trace.Event // of the recording, with marks at the causes
 
 	Notes     []note.Note     // for the result of the sweep
-	Untried   []cell.Untried  // the same
+	Untried   []trial.Untried // the same
 	TooShort  *ended.TooShort // nil unless the fault has ended before the client's timeout
 	SideSinks []string        // the sinks outside the usual flow that the run has written to
 	Compared  bool            // the outcome is that of the comparison

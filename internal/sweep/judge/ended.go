@@ -5,9 +5,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/ended"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
 	"github.com/fencepostmq/fencepost/internal/text"
 	"github.com/fencepostmq/fencepost/internal/verdict"
@@ -120,7 +120,7 @@ func adviceFor(r *recording.Recording, d ended.Decision, v *verdict.Report, b *b
 	case cell.Undecided:
 		return "a record is not stored as it was sent, but another may stand for it. If that is a second attempt with another header or field, " +
 			"name the part that stays with --identity, such as --identity key"
-	case ended.WrongCount:
+	case cell.WrongCount:
 		if ended.IsCombined(c) && ended.IsLoss(o, v) {
 			return "" // the program has stopped at the failed send, see explainCombined
 		}
@@ -136,7 +136,7 @@ func adviceFor(r *recording.Recording, d ended.Decision, v *verdict.Report, b *b
 		return "if the program writes for a fixed time, the number differs in each run: use --allow '*=wrong count'"
 	}
 	for _, t := range v.Topics {
-		if i := slices.IndexFunc(t.Findings, func(f verdict.Finding) bool { return ended.OutcomeOfKind(f.Kind) == o }); i >= 0 {
+		if i := slices.IndexFunc(t.Findings, func(f verdict.Finding) bool { return cell.OutcomeOfKind(f.Kind) == o }); i >= 0 {
 			return t.Findings[i].Advice
 		}
 	}

@@ -4,9 +4,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/ended"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
 	"github.com/fencepostmq/fencepost/internal/verdict"
@@ -16,7 +16,7 @@ import (
 func TestAdviceForWrongCount(t *testing.T) {
 	for doubt, want := range map[verdict.DoubtKind]string{verdict.DoubtEqual: "--identity", verdict.DoubtWaited: "--allow"} {
 		topic := verdict.Topic{Totals: map[verdict.Kind]int{verdict.WrongCount: 3}, Doubts: []verdict.Doubt{{Kind: doubt}}}
-		if got := adviceFor(&recording.Recording{Cell: cell.Cell{}}, ended.Decision{Outcome: ended.OutcomeOfKind(verdict.WrongCount)}, &verdict.Report{Topics: []verdict.Topic{topic}}, nil); !strings.Contains(got, want) {
+		if got := adviceFor(&recording.Recording{Cell: cell.Cell{}}, ended.Decision{Outcome: cell.OutcomeOfKind(verdict.WrongCount)}, &verdict.Report{Topics: []verdict.Topic{topic}}, nil); !strings.Contains(got, want) {
 			t.Errorf("with the doubt %s: got %q, want %s", doubt, got, want)
 		}
 	}
@@ -28,7 +28,7 @@ func TestAdviceForSurplusInLongOutage(t *testing.T) {
 		Topics: []verdict.Observed{{Topic: facts.Topic{Name: "orders"}, Expected: new(uint64(3))}},
 		Log:    facts.Log{Visible: map[facts.Topic]int{{Name: "orders"}: 4}},
 	}, verdict.Query{Final: true})
-	if got := adviceFor(&recording.Recording{Cell: cell.Cell{Fault: ended.LongOutage}}, ended.Decision{Outcome: ended.WrongCount}, &report, nil); !strings.Contains(got, "leave retries to the client") || strings.Contains(got, "--allow") {
+	if got := adviceFor(&recording.Recording{Cell: cell.Cell{Fault: cell.LongOutage}}, ended.Decision{Outcome: cell.WrongCount}, &report, nil); !strings.Contains(got, "leave retries to the client") || strings.Contains(got, "--allow") {
 		t.Errorf("got %q, want the choices for a record that is sent again", got)
 	}
 }

@@ -5,14 +5,15 @@ import (
 	"slices"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline/shortfall"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare/phrase"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/program/pace"
 )
 
@@ -74,7 +75,7 @@ func keepOnlyBlock(decision *Decision, r *recording.Recording) {
 	decision.Problems = lists.Filter(decision.Problems, func(p Problem) bool { return p.Outcome == cell.Blocked })
 	decision.Notes = lists.Filter(decision.Notes, note.Note.IsBlock)
 	if r.Cell.Fault == cell.Unstorable && len(decision.Problems) == 0 {
-		decision.Untried = append(decision.Untried, cell.Untried{What: "a record that the database rejects", Why: "the program has accepted the added record"})
+		decision.Untried = append(decision.Untried, trial.Untried{What: "a record that the database rejects", Why: "the program has accepted the added record"})
 	}
 }
 

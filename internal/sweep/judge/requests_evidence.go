@@ -6,12 +6,12 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline/shortfall"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare/state"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 )
 
 // This file gathers the evidence for the differences of an application, whose units are requests.

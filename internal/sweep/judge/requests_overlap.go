@@ -4,15 +4,16 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare/state"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge/cause"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trace"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
@@ -128,7 +129,7 @@ func (end *endState) cureForOverlap(d state.Difference) cause.Cause {
 	if !w.isKnown || w.isConsumer {
 		return cause.Cause{} // the advice below is for a handler or a relay
 	}
-	if hasConsumer && end.rec.Cell.Fault != cell.LostUpdate {
+	if hasConsumer && end.rec.Cell.Fault != trial.LostUpdate {
 		return cause.Cause{} // the consumer's write may be the wrong one
 	}
 	switch {

@@ -4,9 +4,9 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge/cause"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 )
 
 // A baseline of ff3e6cdc knows a wrong reference as an amount that is too high or too low.

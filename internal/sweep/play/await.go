@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare/phrase"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trace"
@@ -32,7 +32,7 @@ func (p *Player) pause(v *stage.Snapshot) {
 			triggered = p.Trap.Triggered()
 		}
 		if p.Trial.Position == cell.Each && time.Since(c.began) > c.limit { // or else the run might never end
-			p.Stage.Kafka.Faults.Exhaust(p.Trial.Rule)
+			p.Stage.Kafka.Server.Faults.Exhaust(p.Trial.Rule)
 		}
 	}
 	if p.isClockStopped() {
@@ -164,7 +164,7 @@ func (p *Player) timeOut(v *stage.Snapshot) {
 		detail += ": if that is no output, use --ignore"
 	}
 	if !p.Failed() {
-		p.Rec.Failing, p.Rec.AwaitsResponse = p.failing(v), p.Stage.Kafka.Faults.IsResponseAwaited()
+		p.Rec.Failing, p.Rec.AwaitsResponse = p.failing(v), p.Stage.Kafka.Server.Faults.IsResponseAwaited()
 	}
 	p.end(recording.TimedOut, detail)
 }

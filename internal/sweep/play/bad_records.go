@@ -5,13 +5,14 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/readback"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare/naming"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trace"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/play/stage"
 )
 
@@ -19,7 +20,7 @@ import (
 // request has written its record behind the second, so that both come in one batch.
 func (q *RequestPlayer) InjectBad(value []byte) {
 	s, t := q.Stage, q.Spec.Timers
-	hold := s.Arm(cell.Point{Phase: cell.Before, Requests: "fetch" + cell.TopicCondition(q.Trial.Topics) + " times=all"}, cell.Hold)
+	hold := s.Arm(trial.Point{Phase: cell.Before, Requests: "fetch" + trial.TopicCondition(q.Trial.Topics) + " times=all"}, trial.Hold)
 	q.injectEverywhere(value)
 	if q.injected == nil {
 		q.Abandon("the process reads no topic that is compared")

@@ -33,12 +33,12 @@ func (p *Player) isClockStopped() bool {
 	if p.Base.Program != spec.Ends || p.Spec.Timeout > 0 {
 		return false
 	}
-	return p.Stage.Kafka.Faults.IsResponseAwaited() && time.Since(p.clock.firedAt) < maxResponseWait
+	return p.Stage.Kafka.Server.Faults.IsResponseAwaited() && time.Since(p.clock.firedAt) < maxResponseWait
 }
 
 // pendingEnd says what a program that ends waits for.
 func (p *Player) pendingEnd() string {
-	if p.Stage.Kafka.Faults.IsResponseAwaited() {
+	if p.Stage.Kafka.Server.Faults.IsResponseAwaited() {
 		return "its client waits for the dropped response, until its request timeout"
 	}
 	return "it has not ended"

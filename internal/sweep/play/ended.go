@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
+	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/play/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/program/lifecycle"
@@ -24,7 +24,7 @@ var (
 		p.survey()
 	})
 	EndsWithFault = &Script{Play: func(p *Player) {
-		p.Stage.Kafka.Faults.FollowsRetries.Store(p.Trial.Fault == cell.Delay)
+		p.Stage.Kafka.Server.Faults.FollowsRetries.Store(p.Trial.Fault == cell.Delay)
 		p.runToEnd()
 		p.takeVerdict()
 	}}
@@ -54,7 +54,7 @@ func (p *Player) runToEnd() {
 		return
 	}
 	s.Reader.Reap()
-	if p.Rec.ExitCode = s.Reader.ExitCode(); p.Spec.Compares() || !s.Kafka.Criteria().Identity.Empty() {
+	if p.Rec.ExitCode = s.Reader.ExitCode(); p.Spec.Compares() || !s.Kafka.Server.Journal.Criteria().Identity.Empty() {
 		p.lookLast()
 	} else {
 		p.broker.Finish(s.Context())
@@ -112,7 +112,7 @@ func (p *Player) takeVerdict() {
 			p.Rec.Unfired = append(p.Rec.Unfired, report)
 		}
 	}
-	if reaction, err := p.Stage.Kafka.Faults.Reaction(p.Trial.Rule); err == nil { // the program may have removed the rule
+	if reaction, err := p.Stage.Kafka.Server.Faults.Reaction(p.Trial.Rule); err == nil { // the program may have removed the rule
 		p.Rec.Outlasted, p.Rec.SentAgain = reaction.Outlasted, reaction.SentAgain
 		p.Rec.HitClient, p.Rec.HitSoftware = reaction.Client, reaction.Software
 	}

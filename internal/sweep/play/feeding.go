@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/lists"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/play/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/program/pace"
 )
@@ -99,10 +99,10 @@ func (p *Player) springAtKind() (input int) {
 	p.Arm()
 	p.Rec.Aimed = lists.At(t.Record)
 	in.Feed(t.Record + 1)
-	if t.Record != cell.AnyRecord {
+	if t.Record != trial.AnyRecord {
 		p.AwaitTrap(pace.PastTrap)
 	}
-	hitsNoOther := t.Point.Of.IsSet() || t.Point.Call.IsAimed() || t.Record == cell.AnyRecord
+	hitsNoOther := t.Point.Of.IsSet() || t.Point.Call.IsAimed() || t.Record == trial.AnyRecord
 	for wave := 1; wave <= 3 && hitsNoOther && !p.Triggered(); wave++ { // the record may wait for a full batch
 		in.Feed(p.Spec.Input.Thirds(wave))
 		p.AwaitTrap(pace.NextWave)

@@ -41,7 +41,7 @@ func FirstStart(atEnd func()) *Script {
 		})
 		survey.Habits[s.Reader.Name] = habits
 		survey.Partitions = s.Kafka.Trace.State().Created
-		for _, topic := range s.Kafka.Topics() { // a client may create the topic that it asks for
+		for _, topic := range s.Kafka.Server.Topics() { // a client may create the topic that it asks for
 			if s.Outputs.IsOutput(topic) {
 				survey.Unknown = text.AppendNew(survey.Unknown, topic)
 			}

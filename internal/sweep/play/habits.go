@@ -89,7 +89,7 @@ func (p *Player) missesBroker() bool {
 
 // unknownTopics returns the topics that the program has asked for, and that do not exist.
 func (p *Player) unknownTopics(state *trace.State) (topics []string) {
-	s, existing := p.Stage, p.Stage.Kafka.Topics()
+	s, existing := p.Stage, p.Stage.Kafka.Server.Topics()
 	for _, name := range slices.Sorted(maps.Keys(state.Unknown)) {
 		if !slices.Contains(existing, name) && s.Outputs.IsOutput(name) {
 			topics = append(topics, s.Outputs.PlainName(name))

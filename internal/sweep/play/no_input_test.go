@@ -5,14 +5,14 @@ import (
 	"testing"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kmsg"
-
+	"github.com/fencepostmq/fencepost/internal/server/count"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trace"
+	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 func TestAwaitedTopics(t *testing.T) {
 	group, missing := map[string]bool{"g": true}, map[string]bool{"refunds": true}
-	coordinator := map[kmsg.Key]trace.Count{kmsg.FindCoordinator: {}}
+	coordinator := map[kmsg.Key]count.Requests{kmsg.FindCoordinator: {}}
 	orders := map[trace.Partition]trace.Position{{Topic: "orders"}: {}, {Topic: "orders", Partition: 1}: {}}
 	for name, c := range map[string]struct {
 		state trace.State

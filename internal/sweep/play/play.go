@@ -10,15 +10,17 @@ import (
 	"slices"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/cell"
+	"github.com/fencepostmq/fencepost/internal/ended"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline/shortfall"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare/naming"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trace"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/play/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/program/pace"
 	"github.com/fencepostmq/fencepost/internal/verdict"
@@ -69,7 +71,7 @@ type Player struct {
 	Spec   *spec.Spec
 	Base   *baseline.Baseline
 	script *Script
-	Trial  cell.Trial
+	Trial  trial.Trial
 	at     Setting
 
 	Trap  stage.Trap // of the cell; nil until it is armed
@@ -99,7 +101,7 @@ type earlyEnd recording.Ending
 func (e earlyEnd) Error() string { return "the run has ended: " + string(e) }
 
 // Run runs a trial. No process and no directory of it is left when it returns. The recording is never nil.
-func Run(ctx context.Context, at Setting, script *Script, t cell.Trial) (*recording.Recording, error) {
+func Run(ctx context.Context, at Setting, script *Script, t trial.Trial) (*recording.Recording, error) {
 	if at.AwaitHold != nil {
 		at.AwaitHold(ctx)
 	}
@@ -165,14 +167,14 @@ func (p *Player) config(at Setting) *stage.Config {
 		Servers: s.Servers, Polls: at.Baseline.Polls(), OtherIDs: t.OtherIDs, Background: s.Background,
 		ComparesKeys: func(name string) bool { return s.HasOnlyKeys || slices.Contains(s.Copies, name) },
 		SharesTopic:  !p.isSingle(), Startup: at.Baseline.Pace.Startup, Timeout: p.clock.limit, Stdout: at.Stdout, Stderr: at.Stderr,
-		Policy: s.Policy, WithoutFaults: t.Purpose == cell.Learn, ThinsCalls: p.script.Goal != pace.AnyOutputs,
-		Launch: stage.Launch{Listen: []string{cmp.Or(s.Listen, anyPort)}, AcceptsUnknown: cell.AcceptsUnknown(t.Cell)},
+		Policy: s.Policy, WithoutFaults: t.Purpose == trial.Learn, ThinsCalls: p.script.Goal != pace.AnyOutputs,
+		Launch: stage.Launch{Listen: []string{cmp.Or(s.Listen, anyPort)}, Cell: cell.Cell{Fault: t.Fault}},
 	}
 	if p.script.TwoInstances || s.ProcessCount() > 1 {
 		c.Launch.Listen = append(c.Launch.Listen, slices.Repeat([]string{anyPort}, s.ProcessCount())...)
 	}
 	if t.AtLaunch {
-		c.Launch.Rule = t.Rule
+		c.Launch.Cell = t.Cell
 	}
 	if t.API != "" {
 		c.Env = slices.Concat([]string{"FENCEPOST_CELL=" + t.Name()}, c.Env)
@@ -203,7 +205,7 @@ func (p *Player) record() error {
 		r.FailedCalls = append(r.FailedCalls, proxy.Failed()...)
 		r.SharedKey = cmp.Or(r.SharedKey, proxy.Calls.SharedKey())
 	}
-	for _, topic := range s.Kafka.Expired() {
+	for _, topic := range s.Kafka.Server.Journal.ExpiredTopics() {
 		r.Expired = append(r.Expired, s.Outputs.PlainName(topic))
 	}
 	p.reportObstacles()
@@ -214,7 +216,7 @@ func (p *Player) reportObstacles() {
 	if p.at.Obstacle == nil {
 		return
 	}
-	for _, sentence := range p.Stage.Kafka.Unserved() {
+	for _, sentence := range p.Stage.Kafka.Server.Wire.Unserved() {
 		p.at.Obstacle("the broker has rejected a request of the program: " + sentence)
 	}
 	for _, n := range note.OfExpired(&p.Rec) {
@@ -222,7 +224,7 @@ func (p *Player) reportObstacles() {
 	}
 }
 
-func (p *Player) isSingle() bool { return p.Trial.Purpose == cell.Single }
+func (p *Player) isSingle() bool { return p.Trial.Purpose == trial.Single }
 
 func (p *Player) Failed() bool { return p.Stage.Err() != nil }
 
@@ -269,7 +271,7 @@ func (p *Player) Note(kind trace.Kind, format string, args ...any) {
 type Broker interface {
 	stage.Broker
 	Seed() uint64
-	Workload() cell.Workload
-	ExpectWorkload(cell.Workload)
+	Workload() ended.Workload
+	ExpectWorkload(ended.Workload)
 	Verdict(ctx context.Context, q ...verdict.Query) (verdict.Report, error)
 }

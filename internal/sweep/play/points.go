@@ -3,9 +3,9 @@ package play
 import (
 	"slices"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trace"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 )
 
 // maxProbes is the number of records that are fed alone to find the points.
@@ -50,11 +50,11 @@ var FindPoints = surveying(func(p *Player) {
 func (p *Player) takePoints(input int, marks []int) bool {
 	all := p.Rec.Survey.Calls
 	for i, proxy := range p.Stage.Proxies {
-		points := cell.PointsIn(p.Spec, slices.Concat(all[i].Idle, p.Base.Profile.Calls[i].Idle), proxy.Calls.CallsSince(marks[i]))
-		if len(all[i].Points) == 0 || !cell.HasWrite(all[i].Points) && cell.HasWrite(points) {
+		points := trial.PointsIn(p.Spec, slices.Concat(all[i].Idle, p.Base.Profile.Calls[i].Idle), proxy.Calls.CallsSince(marks[i]))
+		if len(all[i].Points) == 0 || !trial.HasWrite(all[i].Points) && trial.HasWrite(points) {
 			all[i].Points, all[i].Record = points, input
 		}
 	}
-	isUnused := func(c cell.Calls) bool { return len(c.Points) == 0 && c.Dependency != spec.RegistryVariable }
-	return !slices.ContainsFunc(all, isUnused) && slices.ContainsFunc(all, func(c cell.Calls) bool { return cell.HasWrite(c.Points) })
+	isUnused := func(c trial.Calls) bool { return len(c.Points) == 0 && c.Dependency != spec.RegistryVariable }
+	return !slices.ContainsFunc(all, isUnused) && slices.ContainsFunc(all, func(c trial.Calls) bool { return trial.HasWrite(c.Points) })
 }

@@ -3,7 +3,8 @@ package play
 import (
 	"slices"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
+	"github.com/fencepostmq/fencepost/internal/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/play/stage"
 )
 
@@ -13,8 +14,8 @@ import (
 func (p *Player) FeedPoll(n int) {
 	if profile := &p.Base.Profile; profile.Partitions > 1 && !profile.IsShareConsumer() {
 		// A Fetch that waits at the broker would return as soon as one partition has records.
-		fetches := "fetch" + cell.TopicCondition(profile.Inputs) + " times=all name=sweep-poll"
-		hold := p.Stage.Arm(cell.Point{Phase: cell.Before, Requests: fetches}, cell.Hold)
+		fetches := "fetch" + trial.TopicCondition(profile.Inputs) + " times=all name=sweep-poll"
+		hold := p.Stage.Arm(trial.Point{Phase: cell.Before, Requests: fetches}, trial.Hold)
 		if p.Failed() {
 			return
 		}

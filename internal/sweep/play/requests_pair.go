@@ -3,8 +3,8 @@ package play
 import (
 	"time"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/play/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/program/pace"
 )
@@ -15,13 +15,13 @@ func (q *RequestPlayer) deliverPair(x *recording.Exchange) {
 	x.Second = pair.Second
 	first, second := q.prepare(pair.First, x), q.prepare(pair.Second, &q.early)
 	switch pair.Order {
-	case cell.AtOnce:
+	case trial.AtOnce:
 		q.overlap(first, second)
-	case cell.Swapped:
+	case trial.Swapped:
 		first, second = second, first
 	}
 	q.deliver(first)
-	if pair.Order != cell.AtOnce {
+	if pair.Order != trial.AtOnce {
 		q.awaitFlow(pace.UsualState, func(s *pace.Situation, _ *stage.Snapshot) { s.Flow.Writes = true })
 	}
 	q.deliver(second)

@@ -13,9 +13,9 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/compare/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare/state"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trace"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/play/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/program/pace"
 )
@@ -258,7 +258,7 @@ func (q *RequestPlayer) longestPause() (longest time.Duration) {
 	acts := slices.Clone(q.actsOfInput())
 	slices.SortStableFunc(acts, func(a, b trace.Act) int { return cmp.Compare(a.Seconds, b.Seconds) })
 	isPoll := func(a *trace.Act) bool {
-		return slices.ContainsFunc(q.Rec.Survey.Calls, func(c cell.Calls) bool {
+		return slices.ContainsFunc(q.Rec.Survey.Calls, func(c trial.Calls) bool {
 			return slices.ContainsFunc(c.Idle, func(poll dependency.Call) bool { return poll.WholeText() == a.WholeText() && !a.Writes })
 		})
 	}

@@ -6,10 +6,11 @@ import (
 	"strings"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trace"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/play/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/program/pace"
 )
@@ -39,7 +40,7 @@ func (p *Player) StartSecond() {
 
 // StartSecondUntil is StartSecond, but holds the first request of an API, and waits only for that. The trap is nil if the run has failed.
 func (p *Player) StartSecondUntil(api string) stage.Trap {
-	hold := p.Stage.Arm(cell.Point{Phase: cell.Before, Requests: api + " name=sweep-second", OfSecond: true}, cell.Hold)
+	hold := p.Stage.Arm(trial.Point{Phase: cell.Before, Requests: api + " name=sweep-second", OfSecond: true}, trial.Hold)
 	if hold != nil {
 		p.startSecond(func(*stage.Snapshot) bool { return hold.Fired() > 0 })
 	}

@@ -4,8 +4,8 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/play/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/program/pace"
 )
@@ -22,7 +22,7 @@ func (p *Player) isProbablyWhole(s pace.Situation, v *stage.Snapshot) bool {
 		return false
 	case v.Quiet >= t.Quiet:
 		return true
-	case slices.ContainsFunc(p.Rec.Survey.Calls, func(c cell.Calls) bool { return len(c.Idle) > 0 }): // it does poll
+	case slices.ContainsFunc(p.Rec.Survey.Calls, func(c trial.Calls) bool { return len(c.Idle) > 0 }): // it does poll
 		return false
 	}
 	hasNewerCall := func(proxy *stage.Proxy) bool { return proxy.Calls.Activity().Last.After(polled) }

@@ -134,7 +134,7 @@ func firstUnread(input map[trace.Partition]int64, positions map[trace.Partition]
 func (p *Player) notConnected(what string, more ...string) error {
 	output := p.Stage.Commands.Output()
 	p.Spec.Brokers.Identify(p.Stage.Context(), p.meter.peers)
-	named := otherserver.NamedBroker(output, slices.Concat(p.Stage.Kafka.Listeners()...))
+	named := otherserver.NamedBroker(output, slices.Concat(p.Stage.Kafka.Server.Listeners()...))
 	return notConnected(what+wrongBroker(p.meter.otherServers(), p.Spec.Brokers.Has, named), output, more...)
 }
 

@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
+	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trace"
 	"github.com/fencepostmq/fencepost/internal/sweep/play/stage"
@@ -169,7 +169,7 @@ func (p *Player) bury(in *stage.Instance, pause time.Duration) {
 	p.awaitDisconnect(in)
 	p.findLeases(in)
 	members := in.Bury().Members
-	if isAlone := in != s.Second && len(s.Processes()) == 1 && !p.isSingle() && !s.Kafka.Upstream; isAlone { // then members that have not finished joining go, too
+	if isAlone := in != s.Second && len(s.Processes()) == 1 && !p.isSingle() && !s.Kafka.Server.Backend.IsReal(); isAlone { // then members that have not finished joining go, too
 		s.Kafka.EmptyGroups()
 	} else {
 		s.Kafka.RemoveMembers(slices.DeleteFunc(slices.Clone(members), func(m trace.Member) bool { return m.Static && in != s.Second }))

@@ -14,10 +14,10 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/compare/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
 	"github.com/fencepostmq/fencepost/internal/sweep/guard/otherserver"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trace"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/play/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/program/lifecycle"
 	"github.com/fencepostmq/fencepost/internal/sweep/program/pace"
@@ -134,7 +134,7 @@ func (p *Player) learnPolls(isIdle bool) {
 		p.awaitPolls()
 	}
 	for i, proxy := range s.Proxies {
-		c := cell.Calls{Dependency: proxy.Name(), Kind: proxy.Kind, Idle: proxy.Calls.CallsSince(marks[i])}
+		c := trial.Calls{Dependency: proxy.Name(), Kind: proxy.Kind, Idle: proxy.Calls.CallsSince(marks[i])}
 		proxy.Calls.Ignore(baseline.ShapesOf(c.Idle))
 		p.Rec.Survey.Calls = append(p.Rec.Survey.Calls, c)
 	}
@@ -198,8 +198,8 @@ func (p *Player) survey() {
 		return
 	}
 	s, v := p.Stage, p.Rec.Survey
-	v.Seed, v.Workload, v.Criteria, v.Ordered, v.Attached = p.broker.Seed(), p.broker.Workload(), s.Kafka.Criteria(), s.Kafka.Ordered, s.Kafka.Attached()
-	v.Pace, v.OtherServers, v.Unserved, v.Tables = p.meter.pace, p.meter.otherServers(), s.Kafka.Unserved(), s.Outputs.Tables()
+	v.Seed, v.Workload, v.Criteria, v.Ordered, v.Attached = p.broker.Seed(), p.broker.Workload(), s.Kafka.Server.Journal.Criteria(), s.Kafka.Server.Config.Ordered, s.Kafka.Server.UsedByTests.Load()
+	v.Pace, v.OtherServers, v.Unserved, v.Tables = p.meter.pace, p.meter.otherServers(), s.Kafka.Server.Wire.Unserved(), s.Outputs.Tables()
 	v.Pace.Stubborn = slices.ContainsFunc(s.Reader.Lives(), func(l lifecycle.Life) bool { return l.Stubborn })
 	v.Usage = s.Measure()
 	s.CompleteEarly(v.Early)
@@ -257,8 +257,8 @@ func (p *Player) surveyTopics() {
 	s, v := p.Stage, p.Rec.Survey
 	state := s.Kafka.Trace.State()
 	v.Written, v.Skipped = p.writtenTopics(&state)
-	v.Unknown, v.HasTopics = p.unknownTopics(&state), len(s.Kafka.Declared) > 0
-	for _, name := range s.Kafka.Declared {
+	v.Unknown, v.HasTopics = p.unknownTopics(&state), len(s.Kafka.DeclaredTopics()) > 0
+	for _, name := range s.Kafka.DeclaredTopics() {
 		if state.Topics[name].Starts == nil && s.Outputs.IsOutput(name) && !naming.MayStayEmpty(name) {
 			v.Empty = text.AppendNew(v.Empty, s.Outputs.PlainName(name))
 		}
@@ -269,7 +269,7 @@ func (p *Player) surveyTopics() {
 // unusedTopics returns Survey.Unused. A topic that the program does not write may have records from a scenario or from Setup.
 func (p *Player) unusedTopics(state *trace.State) []string {
 	s := p.Stage
-	topics, delivered := slices.Concat(s.Kafka.Declared, p.Spec.Topics, p.unknownTopics(state)), map[string]bool{}
+	topics, delivered := slices.Concat(s.Kafka.DeclaredTopics(), p.Spec.Topics, p.unknownTopics(state)), map[string]bool{}
 	for _, life := range state.Lives {
 		for at := range life.Positions {
 			topics = append(topics, at.Topic)

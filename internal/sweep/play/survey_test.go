@@ -9,8 +9,8 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 )
 
 // TestTableAfterTheCut names a table after the part of a call that a report shows.
@@ -32,7 +32,7 @@ func TestTableAfterTheCut(t *testing.T) {
 		t.Fatalf("want one call whose text is cut, got %+v", calls)
 	}
 	tables := map[string][]compare.Column{outbox: nil, compare.TableSink.Named("orders"): nil}
-	if got := baseline.PolledTables(&recording.Survey{Tables: tables, Calls: []cell.Calls{{Idle: calls}}}); !slices.Equal(got, []string{outbox}) {
+	if got := baseline.PolledTables(&recording.Survey{Tables: tables, Calls: []trial.Calls{{Idle: calls}}}); !slices.Equal(got, []string{outbox}) {
 		t.Errorf("polled tables: %q", got)
 	}
 	if got := writtenTables(tables, calls); !slices.Equal(got, []string{outbox}) {

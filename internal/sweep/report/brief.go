@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
@@ -67,7 +67,7 @@ func briefKinds(r *result.Result) string {
 
 func briefNotTried(r *result.Result) []string {
 	own := *r
-	own.NotTried = slices.DeleteFunc(slices.Clone(r.NotTried), func(u cell.Untried) bool { return u.IsUsual })
+	own.NotTried = slices.DeleteFunc(slices.Clone(r.NotTried), func(u trial.Untried) bool { return u.IsUsual })
 	items := notTried(&own)
 	if usual := len(r.NotTried) - len(own.NotTried); usual > 0 {
 		items = append(items, text.Plural(usual, "case")+" that most sweeps leave out; see --verbose")

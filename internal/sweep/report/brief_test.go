@@ -4,8 +4,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
 	"github.com/google/go-cmp/cmp"
 )
@@ -19,7 +20,7 @@ func wordy() *result.Result {
 		{Name: compare.TableSink.Named("settings"), Method: compare.NotAtAll},
 	}
 	r.Kinds = []result.CoveredKind{{Label: "orders type=placed", Writes: []string{`table "ledger"`}}, {Label: "orders type=refund"}, {Label: "orders type=rare", LeftOut: true}}
-	r.NotTried = append(r.NotTried, cell.Untried{What: "faults at CACHE", Why: "TLS hides the calls"})
+	r.NotTried = append(r.NotTried, trial.Untried{What: "faults at CACHE", Why: "TLS hides the calls"})
 	for _, name := range []string{"DB/before/cut/1", "DB/after/cut/1", "fetch/after/sigterm/first"} {
 		c := cellResult(name, cell.ExactlyOnce)
 		if c.API == "DB" {

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
@@ -64,7 +64,7 @@ func shortcuts(r *result.Result) (items []string) {
 func notTried(r *result.Result) (items []string) {
 	all := r.NotTried
 	if r.Input > 0 && !r.Service {
-		all = slices.Concat([]cell.Untried{{What: "kills", Why: "it ends by itself", Flag: "--service"}}, all)
+		all = slices.Concat([]trial.Untried{{What: "kills", Why: "it ends by itself", Flag: "--service"}}, all)
 	}
 	for _, u := range all {
 		if u.LeftOutBy != "" || u.IsUntested && passed(r) { // the limits have it

@@ -5,10 +5,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/fencepostmq/fencepost/internal/ended"
+	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare/phrase"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
 	"github.com/fencepostmq/fencepost/internal/text"
 	"github.com/fencepostmq/fencepost/internal/verdict"
@@ -36,10 +35,10 @@ func isForbidden(f *result.Finding) bool { return f.Outcome == cell.Blocked }
 var harms = map[cell.Outcome]string{
 	cell.Unexpected: "an output appeared that should not exist", cell.WrongValue: "a wrong value was stored", cell.Stalled: "the program stalled",
 	cell.ProgramFailed: "the program failed", cell.Hung: "the program did not finish", cell.CouldNotRun: "the sweep could not finish its run",
-	cell.Blocked:                                   "a partition was blocked",
-	cell.Undecided:                                 "the outputs may be wrong",
-	ended.OutcomeOfKind(verdict.WrongCount):        "the number of records changed",
-	ended.OutcomeOfKind(verdict.CommitUnconfirmed): "a commit was never confirmed",
+	cell.Blocked:                                  "a partition was blocked",
+	cell.Undecided:                                "the outputs may be wrong",
+	cell.OutcomeOfKind(verdict.WrongCount):        "the number of records changed",
+	cell.OutcomeOfKind(verdict.CommitUnconfirmed): "a commit was never confirmed",
 }
 
 func harm(r *result.Result, f *result.Finding) string {

@@ -7,9 +7,10 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/note"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
@@ -28,13 +29,13 @@ func writeJSON(w io.Writer, r *result.Result) error {
 
 // A jsonReport is a result that begins with its conclusion. Its fields hide those of the same name in the result.
 type jsonReport struct {
-	Conclusion string         `json:"result"`
-	Passed     bool           `json:"passed"`
-	Compared   []compare.Sink `json:"compared,omitempty"`
-	Tried      []string       `json:"tried"`
-	NotTried   []cell.Untried `json:"not_tried"`
-	Notes      []note.Note    `json:"notes"`
-	Overview   string         `json:"overview"` // the conclusion and the rows of the text report
+	Conclusion string          `json:"result"`
+	Passed     bool            `json:"passed"`
+	Compared   []compare.Sink  `json:"compared,omitempty"`
+	Tried      []string        `json:"tried"`
+	NotTried   []trial.Untried `json:"not_tried"`
+	Notes      []note.Note     `json:"notes"`
+	Overview   string          `json:"overview"` // the conclusion and the rows of the text report
 	*result.Result
 }
 

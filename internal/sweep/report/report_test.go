@@ -13,9 +13,10 @@ import (
 	"testing"
 	"unicode/utf8"
 
+	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/note"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
 	"github.com/google/go-cmp/cmp"
 )
@@ -187,7 +188,7 @@ func TestTerminal(t *testing.T) {
 
 func TestLimitsOfPass(t *testing.T) {
 	r := results()["green"]
-	r.Cells[0].Outcome, r.NotTried = cell.Lost, append(r.NotTried, cell.Deselected(9, "--quick"))
+	r.Cells[0].Outcome, r.NotTried = cell.Lost, append(r.NotTried, trial.Deselected(9, "--quick"))
 	r.Untested, r.Remedies = []string{"relay got no cell"}, result.Remedies{"relay got no cell": "add input"}
 	const want = `
   allowed   1 fault lost records

@@ -5,11 +5,13 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/fencepostmq/fencepost/internal/cell"
+	"github.com/fencepostmq/fencepost/internal/ended"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trace"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/program/logs"
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
 )
@@ -21,7 +23,7 @@ func results() map[string]*result.Result {
 	return map[string]*result.Result{
 		"green": passing(), "zombie": zombie(), "unknown": unknownCause(), "interrupted": interrupted, "undecided": undecidedCell(), "application": application(),
 		"failed": {Command: []string{"billing"}, Error: "the program fails without faults:\n  no table ledger"},
-		"shard":  {Command: []string{"python3", "a b.py"}, Seed: 42, Seconds: 0.5, Workload: cell.Workload{Produces: 3}},
+		"shard":  {Command: []string{"python3", "a b.py"}, Seed: 42, Seconds: 0.5, Workload: ended.Workload{Produces: 3}},
 	}
 }
 
@@ -39,7 +41,7 @@ func passing() *result.Result {
 			{Name: compare.TableSink.Named("accounts"), Method: compare.ByWords, Values: []string{"balance"}},
 		},
 		Tried:    []string{"kills of the program at 3 of its requests to Kafka", "a second instance", "bad input", "4 calls to DATABASE_URL"},
-		NotTried: []cell.Untried{{What: "brokers that crash", Flag: "--brokers 3", IsUsual: true}, {What: "order", Flag: "--ordered", IsUsual: true}},
+		NotTried: []trial.Untried{{What: "brokers that crash", Flag: "--brokers 3", IsUsual: true}, {What: "order", Flag: "--ordered", IsUsual: true}},
 		Notes:    []note.Note{{Name: "blocked", Text: "a record that is not JSON blocks its partition"}},
 		Cells:    []result.CellResult{cellResult("fetch/after/kill/first", cell.ExactlyOnce), cellResult("produce/before/kill/first", cell.ExactlyOnce)},
 	}
@@ -114,7 +116,7 @@ func unknownCause() *result.Result {
 		{Name: compare.Effects, Method: compare.ByCount}, {Name: compare.CallsSink.Named("POST /charges"), Method: compare.ByIdentity},
 		{Name: "totals", Method: compare.ByLast, Ordered: 3}, {Name: compare.TableSink.Named("sums"), Method: compare.ByValues}, {Name: "starts", Method: compare.NotAtAll},
 	}
-	r.NotTried = []cell.Untried{{What: "a handover", Why: "orders has one partition", Flag: "--topic orders:2"}}
+	r.NotTried = []trial.Untried{{What: "a handover", Why: "orders has one partition", Flag: "--topic orders:2"}}
 	r.Service, r.Notes[0].Forbidden = false, true
 	var events []trace.Event
 	for i := range 40 {
@@ -131,7 +133,7 @@ func unknownCause() *result.Result {
 func everywhere(s string) *result.Result {
 	r := &result.Result{
 		Command: []string{s}, Input: 1, InputTopics: []string{s}, Compared: []compare.Sink{{Name: s}}, NotCompared: []string{s}, Error: s, NotRun: []string{s},
-		Tried: []string{s}, NotTried: []cell.Untried{{What: s, Why: s, Flag: s}}, Notes: []note.Note{{Name: s, Text: s, Forbidden: true}},
+		Tried: []string{s}, NotTried: []trial.Untried{{What: s, Why: s, Flag: s}}, Notes: []note.Note{{Name: s, Text: s, Forbidden: true}},
 	}
 	e := trace.Event{Instance: 2, Text: s, Request: trace.Delivered, Error: s, Fault: s, Dependency: s, Mark: s}
 	quote := &logs.Quote{Lines: []string{s}, Entries: []logs.Entry{{Process: s, Text: s}}}

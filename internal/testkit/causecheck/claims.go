@@ -7,11 +7,12 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare/naming"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trace"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/program/lifecycle"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -79,7 +80,7 @@ var causes = []claim{
 	// Losses.
 	says(`committed while the work for SINK was only in memory|a restart with SIGTERM damages that output even while the program is idle, so it keeps in memory what it has committed`, func(e *evidence) bool {
 		return slices.ContainsFunc(e.sweep.Runs, func(r *recording.Recording) bool {
-			return r.Purpose == cell.RestartIdle && actsOf(r, is(trace.Stopped)) != nil && actsOf(r, isRequest, hasFailed) == nil && len(r.Trace.Commits) > 0
+			return r.Purpose == trial.RestartIdle && actsOf(r, is(trace.Stopped)) != nil && actsOf(r, isRequest, hasFailed) == nil && len(r.Trace.Commits) > 0
 		})
 	}),
 	says(`(committed|acknowledged) before (SINK had the output|the effect was stored)`, ofCommit(func(r record, c trace.Commit) bool {

@@ -8,7 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
+	"github.com/fencepostmq/fencepost/internal/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
 
@@ -80,14 +81,14 @@ func TestTwoRequestsAtOnce(t *testing.T) {
 		want   cell.Outcome
 		says   string
 	}{
-		"a relay reads above its last id":  {appDesign{Flow: viaOutbox, Marks: true, AboveLastID: true}, cell.SlowCommit, cell.Lost, "not read from its last id"},
-		"a relay reads the unmarked rows":  {appDesign{Flow: viaOutbox, Marks: true}, cell.SlowCommit, cell.ExactlyOnce, ""},
-		"an event comes before its row":    {appDesign{Flow: sendThenCommit, Confirms: true, WorkTime: time.Second / 10}, cell.SlowCommit, cell.WrongValue, "before its row is committed"},
-		"an event comes after its row":     {appDesign{Flow: viaOutbox, Confirms: true}, cell.SlowCommit, cell.ExactlyOnce, ""},
-		"an order overwrites the stock":    {appDesign{Flow: viaOutbox, Stock: true, ReadsStock: overwritesStock}, cell.LostUpdate, cell.WrongValue, "FOR UPDATE"},
-		"an order lowers it atomically":    {appDesign{Flow: viaOutbox, Stock: true}, cell.LostUpdate, cell.ExactlyOnce, ""},
-		"an order gets 409 after a change": {appDesign{Flow: viaOutbox, Stock: true, ReadsStock: comparesStock}, cell.LostUpdate, cell.ExactlyOnce, ""},
-		"each order has the same old copy": {appDesign{Flow: viaOutbox, Stock: true, ReadsStock: copiesStock}, cell.LostUpdate, cell.Undecided, "no order fits all"},
+		"a relay reads above its last id":  {appDesign{Flow: viaOutbox, Marks: true, AboveLastID: true}, trial.SlowCommit, cell.Lost, "not read from its last id"},
+		"a relay reads the unmarked rows":  {appDesign{Flow: viaOutbox, Marks: true}, trial.SlowCommit, cell.ExactlyOnce, ""},
+		"an event comes before its row":    {appDesign{Flow: sendThenCommit, Confirms: true, WorkTime: time.Second / 10}, trial.SlowCommit, cell.WrongValue, "before its row is committed"},
+		"an event comes after its row":     {appDesign{Flow: viaOutbox, Confirms: true}, trial.SlowCommit, cell.ExactlyOnce, ""},
+		"an order overwrites the stock":    {appDesign{Flow: viaOutbox, Stock: true, ReadsStock: overwritesStock}, trial.LostUpdate, cell.WrongValue, "FOR UPDATE"},
+		"an order lowers it atomically":    {appDesign{Flow: viaOutbox, Stock: true}, trial.LostUpdate, cell.ExactlyOnce, ""},
+		"an order gets 409 after a change": {appDesign{Flow: viaOutbox, Stock: true, ReadsStock: comparesStock}, trial.LostUpdate, cell.ExactlyOnce, ""},
+		"each order has the same old copy": {appDesign{Flow: viaOutbox, Stock: true, ReadsStock: copiesStock}, trial.LostUpdate, cell.Undecided, "no order fits all"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/ended"
 	"github.com/fencepostmq/fencepost/internal/sweep"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 	"github.com/fencepostmq/fencepost/internal/sweep/play/stage"
 	"github.com/fencepostmq/fencepost/internal/testkit/servertest"
@@ -40,7 +40,7 @@ func inWorld(change func(*world) play.Broker) func(*sweep.Options) {
 
 type realCluster struct{ *world }
 
-func (c realCluster) Workload() cell.Workload {
+func (c realCluster) Workload() ended.Workload {
 	w := c.world.Workload()
 	w.Upstream = true
 	return w

@@ -9,9 +9,10 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/broker"
+	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/server"
 	"github.com/fencepostmq/fencepost/internal/sweep"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 	"github.com/fencepostmq/fencepost/internal/sweep/play/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/report"
@@ -59,7 +60,7 @@ func TestUntestedPartsOfApplication(t *testing.T) {
 	t.Run("a process whose cells --only leaves out", func(t *testing.T) {
 		r := sweepApp(t, &worker, "api:produce/after/kill")
 		wantUntested(t, r, "")
-		if !slices.ContainsFunc(r.NotTried, func(u cell.Untried) bool { return strings.Contains(u.What, deadTopic) }) {
+		if !slices.ContainsFunc(r.NotTried, func(u trial.Untried) bool { return strings.Contains(u.What, deadTopic) }) {
 			t.Errorf("the report does not name the empty topic %s:\n%s", deadTopic, r)
 		}
 	})

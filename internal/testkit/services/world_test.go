@@ -80,8 +80,8 @@ func newWorld(d *design, l stage.Launch) (*world, error) {
 	if d.AtLeastOnce {
 		options = append(options, fencepost.Expect("at-least-once"))
 	}
-	if l.Rule != "" {
-		options = append(options, fencepost.Fault(l.Rule))
+	if l.Cell.Rule != "" {
+		options = append(options, fencepost.Fault(l.Cell.Rule))
 	}
 	b, err := fencepost.Run(options...)
 	if err != nil {

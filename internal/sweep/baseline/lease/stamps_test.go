@@ -8,9 +8,9 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trace"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 )
 
 var (
@@ -29,7 +29,7 @@ func leasedColumns(machine *time.Location, poll, write, row string) string {
 	b := &baseline.Baseline{Survey: recording.Survey{Tables: map[string][]compare.Column{sink: nil}}}
 	if poll != "" {
 		b.Finished = compare.Run{sink: nil}
-		b.Profile.Calls = []cell.Calls{{Idle: []dependency.Call{{SQL: summaryOf(poll)}}}}
+		b.Profile.Calls = []trial.Calls{{Idle: []dependency.Call{{SQL: summaryOf(poll)}}}}
 	}
 	u := UpdatesBy(b, 1, []trace.Act{{Event: trace.Event{Kind: trace.Called, Instance: 1, Text: write}, Writes: true, SQL: summaryOf(write)}})[sink]
 	if u == nil {

@@ -10,9 +10,9 @@ import (
 	"github.com/fencepostmq/fencepost/internal/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare/phrase"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trace"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 )
 
 // This file chooses the requests that are sent at once. A poor choice causes no false alarm, because the cell is compared with runs of the same two requests.
@@ -121,20 +121,20 @@ func (s *overlapSearch) seconds(first int) (all []int) {
 
 // overlap returns the overlap that holds the write h.acts[at] and meanwhile sends the request second.
 // It returns nil if another run could not find that write again.
-func (s *overlapSearch) overlap(fault string, h *handling, at, second int) []cell.Overlap {
+func (s *overlapSearch) overlap(fault string, h *handling, at, second int) []trial.Overlap {
 	request := s.base.ProfileOfRequest(h.request)
 	point := request.FirstWrite(h.acts, s.Usual.Name, func(n int) bool { return n == at })
 	if point == nil {
 		return nil
 	}
-	return []cell.Overlap{{Pair: cell.Pair{First: h.request, Second: second, Order: cell.AtOnce}, Fault: fault, Label: request.Label, Point: *point, Instance: h.acts[at].Instance}}
+	return []trial.Overlap{{Pair: trial.Pair{First: h.request, Second: second, Order: trial.AtOnce}, Fault: fault, Label: request.Label, Point: *point, Instance: h.acts[at].Instance}}
 }
 
 // slowCommit returns the best overlap in which the COMMIT of one of firsts is held, or nil.
 //
 // For example, a relay polls an outbox with WHERE id > last_sent. While the COMMIT of row 7 is held, row 8 is committed and sent.
 // The relay then never sees row 7.
-func (s *overlapSearch) slowCommit(firsts []int) (best []cell.Overlap) {
+func (s *overlapSearch) slowCommit(firsts []int) (best []trial.Overlap) {
 	bestFit := unfit
 	for _, first := range firsts {
 		h := s.handlingOf(first)
@@ -151,7 +151,7 @@ func (s *overlapSearch) slowCommit(firsts []int) (best []cell.Overlap) {
 			if fit <= bestFit {
 				continue
 			}
-			if found := s.overlap(cell.SlowCommit, h, commit, second); found != nil {
+			if found := s.overlap(trial.SlowCommit, h, commit, second); found != nil {
 				best, bestFit = found, fit
 			}
 		}
@@ -185,7 +185,7 @@ func (s *overlapSearch) fitOf(first, second int, tables []string) pairFit {
 
 // lostUpdates returns the overlaps of up to two pairs for each table: two requests that change the same row, and two of which the second
 // decides by what the first has written.
-func (s *overlapSearch) lostUpdates(firsts []int) (all []cell.Overlap) {
+func (s *overlapSearch) lostUpdates(firsts []int) (all []trial.Overlap) {
 	for _, table := range s.tables {
 		shared := s.lostUpdate(firsts, table, s.bothUpdate)
 		if shared == nil {
@@ -240,7 +240,7 @@ func (s *overlapSearch) writerBefore(request int, table string) int {
 }
 
 // lostUpdate finds the first two requests that isPair accepts, and returns an overlap for each risky write of the earlier one.
-func (s *overlapSearch) lostUpdate(firsts []int, table string, isPair func(first, second int, table string) bool) (all []cell.Overlap) {
+func (s *overlapSearch) lostUpdate(firsts []int, table string, isPair func(first, second int, table string) bool) (all []trial.Overlap) {
 	for _, first := range firsts {
 		h := s.handlingOf(first)
 		writes := h.riskyWrites(table)
@@ -249,7 +249,7 @@ func (s *overlapSearch) lostUpdate(firsts []int, table string, isPair func(first
 				continue
 			}
 			for _, at := range writes {
-				all = append(all, s.overlap(cell.LostUpdate, h, at, second)...)
+				all = append(all, s.overlap(trial.LostUpdate, h, at, second)...)
 			}
 			return all
 		}

@@ -3,20 +3,21 @@ package plan
 import (
 	"slices"
 
+	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/story"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trace"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 )
 
 // This file guesses from a run without faults which cells will break. The guess decides only their order.
 
 // Suspects reports whether a trial kills a process between a promise and the write that keeps it. A promise is a commit of offsets, a
 // response, or an earlier write outside a transaction.
-func Suspects(b *baseline.Baseline, t cell.Trial) bool {
+func Suspects(b *baseline.Baseline, t trial.Trial) bool {
 	if t.Fault != cell.Kill || b.Program == spec.Ends {
 		return false
 	}
@@ -28,7 +29,7 @@ func Suspects(b *baseline.Baseline, t cell.Trial) bool {
 }
 
 // suspectsInService guesses whether a kill breaks a service, from the path of its first record with an effect.
-func suspectsInService(b *baseline.Baseline, t cell.Trial) bool {
+func suspectsInService(b *baseline.Baseline, t trial.Trial) bool {
 	record := b.Profile.Leading
 	if b.Usual == nil || record >= len(b.UsualFed) {
 		return false
@@ -58,7 +59,7 @@ func isLasting(a trace.Act) bool {
 }
 
 // suspectsInApplication reports whether a trial kills an instance just before a write that the application has promised already.
-func suspectsInApplication(a *baseline.Application, t cell.Trial, instance int) bool {
+func suspectsInApplication(a *baseline.Application, t trial.Trial, instance int) bool {
 	acts := recording.ActsOf(a.Usual, t.RequestIndex)
 	isOwnWrite := func(act trace.Act) bool { return act.Instance == instance && isLasting(act) }
 	at := slices.IndexFunc(acts, func(act trace.Act) bool { return isOwnWrite(act) && isHitBy(act, t) })
@@ -83,7 +84,7 @@ func suspectsInApplication(a *baseline.Application, t cell.Trial, instance int) 
 }
 
 // isHitBy reports whether a trial's fault is at a Produce or a call like an act.
-func isHitBy(act trace.Act, t cell.Trial) bool {
+func isHitBy(act trace.Act, t trial.Trial) bool {
 	if act.Kind == trace.Written {
 		return t.API == "produce"
 	}

@@ -5,10 +5,10 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/story"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trace"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 )
 
 // This file has the causes of a record that the relay of an outbox has lost.
@@ -40,7 +40,7 @@ func (e *Evidence) ofRelay() *Cause {
 // fillsOutboxOf returns a function that reports whether a step stores a row that a relay may pick up for send.
 func (e *Evidence) fillsOutboxOf(send *story.Step) func(*story.Step) bool {
 	polled := baseline.PolledTables(&e.Base.Survey)
-	senderConsumes := slices.ContainsFunc(e.Base.Profile.Processes, func(p cell.ProcessProfile) bool { return p.Instance == send.Instance && len(p.Inputs) > 0 })
+	senderConsumes := slices.ContainsFunc(e.Base.Profile.Processes, func(p trial.ProcessProfile) bool { return p.Instance == send.Instance && len(p.Inputs) > 0 })
 	return func(s *story.Step) bool {
 		if !s.Took {
 			return false

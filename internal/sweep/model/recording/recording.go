@@ -5,12 +5,14 @@ import (
 	"slices"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/cell"
+	"github.com/fencepostmq/fencepost/internal/ended"
 	"github.com/fencepostmq/fencepost/internal/fault"
 	"github.com/fencepostmq/fencepost/internal/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trace"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/program/lifecycle"
 	"github.com/fencepostmq/fencepost/internal/sweep/program/logs"
 	"github.com/fencepostmq/fencepost/internal/sweep/program/pace"
@@ -52,10 +54,10 @@ type Recording struct {
 
 	Expiries []Expiry `json:",omitempty"` // of the leases of dead processes
 
-	LeftOut []int     `json:",omitempty"` // see cell.Trial
-	Pair    cell.Pair `json:",omitzero"`  // the same
+	LeftOut []int      `json:",omitempty"` // see trial.Trial
+	Pair    trial.Pair `json:",omitzero"`  // the same
 
-	InputEnd   int `json:",omitempty"` // see cell.Trial
+	InputEnd   int `json:",omitempty"` // see trial.Trial
 	ShorterEnd int `json:",omitempty"` // the InputEnd with which damage would stay that the run had on its way; 0 if it had none
 
 	Aimed       lists.Position `json:",omitempty"` // the input record that the fault was aimed at
@@ -72,12 +74,12 @@ type Recording struct {
 	Outputs     compare.Run
 	OtherKeys   compare.Run `json:",omitempty"` // those of Redis that are no outputs
 
-	Purpose      cell.Purpose `json:",omitempty"`
-	Requests     *RequestRun  `json:",omitempty"` // with --requests
-	DeadLetter   *DeadLetter  `json:",omitempty"` // in the cell dead-letter
-	BeforeResume compare.Run  `json:",omitempty"` // the outputs in the cell pause, if there are effects
-	Resent       *Resent      `json:",omitempty"` // in the cell resent
-	Retry        Retry        `json:",omitzero"`  // in the cell retry-topic
+	Purpose      trial.Purpose `json:",omitempty"`
+	Requests     *RequestRun   `json:",omitempty"` // with --requests
+	DeadLetter   *DeadLetter   `json:",omitempty"` // in the cell dead-letter
+	BeforeResume compare.Run   `json:",omitempty"` // the outputs in the cell pause, if there are effects
+	Resent       *Resent       `json:",omitempty"` // in the cell resent
+	Retry        Retry         `json:",omitzero"`  // in the cell retry-topic
 
 	Output      string    // the end of what the program printed
 	FirstOutput string    `json:",omitempty"` // the same of its first process
@@ -103,7 +105,7 @@ type Recording struct {
 	Unfired []string        `json:",omitempty"` // why the rules have not fired
 	Survey  *Survey         `json:",omitempty"` // of a run without faults
 
-	Writes []cell.Point `json:",omitempty"` // each kind of call that has written
+	Writes []trial.Point `json:",omitempty"` // each kind of call that has written
 }
 
 // A Lease is a time that a dead process has written to rows which wait for a relay.
@@ -170,7 +172,7 @@ const (
 // A Survey is what only the runs without faults measure.
 type Survey struct {
 	Seed     uint64
-	Workload cell.Workload
+	Workload ended.Workload
 	Criteria verdict.Criteria `json:",omitzero"`
 	Ordered  bool
 	Attached bool // the program is a test
@@ -200,7 +202,7 @@ type Survey struct {
 	Unreadable   []string `json:",omitempty"` // the sinks of the tables on which the URL's user has no privilege
 	OtherServers []string `json:",omitempty"` // other addresses that it connects to
 
-	Calls []cell.Calls `json:",omitempty"`
+	Calls []trial.Calls `json:",omitempty"`
 
 	Alone     map[int][]trace.Act `json:",omitempty"` // the acts that followed each record of a kind, when it was fed alone
 	LacksActs bool                `json:",omitempty"` // that run has forgotten some to make room

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/server/count"
 	"github.com/fencepostmq/fencepost/internal/text"
 	"github.com/fencepostmq/fencepost/internal/wire"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -26,7 +27,7 @@ type exchange struct {
 
 // waitingLocked returns the counter of requests in flight that a request belongs to, or nil.
 func (t *Trace) waitingLocked(x *exchange) *int {
-	switch countedAs(x.req) {
+	switch count.KeyOf(x.req) {
 	case kmsg.ShareAcknowledge, kmsg.Produce, kmsg.OffsetCommit, kmsg.TxnOffsetCommit, kmsg.EndTxn, kmsg.InitProducerID, kmsg.AddPartitionsToTxn, kmsg.AddOffsetsToTxn:
 		return &t.state.Lives[x.life].InFlight
 	case kmsg.JoinGroup, kmsg.SyncGroup:
@@ -35,26 +36,10 @@ func (t *Trace) waitingLocked(x *exchange) *int {
 	return nil
 }
 
-func countedAs(req *wire.Request) kmsg.Key {
-	switch key := kmsg.Key(req.Body.Key()); {
-	case wire.Acknowledges(req.Body):
-		return kmsg.ShareAcknowledge
-	case key == kmsg.ShareAcknowledge: // it only closes a session
-		return kmsg.ShareFetch
-	default:
-		return key
-	}
-}
-
 func (t *Trace) beginLocked(x *exchange) {
 	req, l := x.req, &t.state.Lives[x.life]
 	if n := t.waitingLocked(x); n != nil {
 		*n++
-	}
-	if key := countedAs(req); !req.HasOnlyRetries() {
-		c := t.state.Requests[key]
-		c.Arrived++
-		t.state.Requests[key] = c
 	}
 	conn := t.useConnLocked(x)
 	if l.Ended {
@@ -78,11 +63,6 @@ func (t *Trace) endLocked(x *exchange) {
 		if response(x) == Delivered {
 			t.countResponseLocked(x)
 		}
-	}
-	if key := countedAs(x.req); !x.req.HasOnlyRetries() && x.reply.Result != nil {
-		c := t.state.Requests[key]
-		c.Handled++
-		t.state.Requests[key] = c
 	}
 	e := Event{}
 	switch body := x.req.Body.(type) {
@@ -148,19 +128,6 @@ func (t *Trace) touchLocked(topic string) {
 	put(t.state.Topics, topic, state)
 }
 
-// addTogether adds the partitions of a topic to Topic.Together if a Produce has several batches.
-func addTogether(partitions []int32, topic string, batches []wire.Batch) []int32 {
-	if len(batches) < 2 {
-		return partitions
-	}
-	for i := range batches {
-		if batches[i].Topic == topic {
-			partitions = text.AppendNew(slices.Clip(partitions), batches[i].Partition)
-		}
-	}
-	return partitions
-}
-
 func (t *Trace) producedLocked(x *exchange, req *kmsg.ProduceRequest) Event {
 	records, first := map[string]int{}, map[string]int{}
 	for i := range x.req.Batches {
@@ -174,9 +141,7 @@ func (t *Trace) producedLocked(x *exchange, req *kmsg.ProduceRequest) Event {
 		topic := t.state.Topics[name]
 		topic.Produces, topic.Records, topic.Active = topic.Produces+min(1, first[name]), topic.Records+first[name], time.Now()
 		topic.Client, topic.Software = cmp.Or(topic.Client, x.req.Client), cmp.Or(topic.Software, x.req.Software)
-		topic.WeakAcks = topic.WeakAcks || req.Acks != wire.AcksAll
 		topic.HasIDs = topic.HasIDs || len(x.req.Batches) > 0 && x.req.Batches[0].Header.ProducerID >= 0
-		topic.Together = addTogether(topic.Together, name, x.req.Batches)
 		put(t.state.Topics, name, topic)
 		texts = append(texts, fmt.Sprintf("%s to %s", text.Plural(records[name], "record"), name))
 	}

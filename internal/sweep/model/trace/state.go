@@ -8,15 +8,14 @@ import (
 	"strings"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/server/count"
 	"github.com/fencepostmq/fencepost/internal/wire"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // State is what the program has done so far, in all its instances.
 type State struct {
-	// Requests counts the requests of each API. Of Produce it counts those with the first attempt of a batch.
-	// ShareAcknowledge stands for all requests with acknowledgements.
-	Requests map[kmsg.Key]Count
+	Requests map[kmsg.Key]count.Requests
 	Topics   map[string]Topic
 	Inputs   map[Partition]Input
 	Written  map[Partition]int64 `json:",omitempty"` // the offset after the last record that it has written
@@ -39,18 +38,6 @@ type State struct {
 
 // UsesGroup reports whether the program has joined a consumer group, or has committed offsets for one.
 func (s *State) UsesGroup() bool { return len(s.Groups)+len(s.Commits) > 0 }
-
-// SentTogether returns one partition of each topic in which a single Produce has written to several.
-// It takes the highest partition, because a program may look only at the first result.
-func (s *State) SentTogether() map[string]int32 {
-	all := map[string]int32{}
-	for name, topic := range s.Topics {
-		if len(topic.Together) > 0 {
-			all[name] = slices.Max(topic.Together)
-		}
-	}
-	return all
-}
 
 // A Location is where an input record is stored.
 type Location struct {
@@ -148,23 +135,17 @@ type Failure struct {
 // A Survivor is a client that goes on reading a topic after its life has ended.
 type Survivor struct{ Client, Topic string }
 
-// A Count is a number of requests.
-type Count struct {
-	Arrived int
-	Handled int // by the broker, because no fault rule kept them from it
-}
-
 // A Topic is what the program has done with a topic.
 type Topic struct {
+	count.Writes
+
 	Produces int             // requests with the first attempt of a batch
 	Records  int             // in those batches
 	Client   string          // that first wrote to it
 	Software string          `json:",omitempty"` // the library of a client that wrote to it
 	HasIDs   bool            `json:",omitempty"` // its batches have a producer id, as with idempotence
-	WeakAcks bool            `json:",omitempty"` // a Produce did not have acks=all
 	Starts   map[int32]int64 // the lowest offset that the program wrote, by partition; never changed
-	Together []int32         `json:",omitempty"` // the partitions whose batches have shared a Produce with others; never changed
-	Active   time.Time       `json:"-"`          // when records were last written, fetched or committed
+	Active   time.Time       `json:"-"` // when records were last written, fetched or committed
 }
 
 // An Input is how far the program has come in a partition that it reads.
@@ -228,7 +209,7 @@ func (s *State) IsShareConsumer() bool { return s.Requests[kmsg.ShareFetch].Arri
 // clone returns a state that later requests do not change. The slices only grow, and so are shared.
 func (s *State) clone() State {
 	c := *s
-	c.Requests, c.Topics, c.Inputs = maps.Clone(s.Requests), maps.Clone(s.Topics), maps.Clone(s.Inputs)
+	c.Topics, c.Inputs = maps.Clone(s.Topics), maps.Clone(s.Inputs)
 	c.Created = maps.Clone(s.Created)
 	c.Groups, c.Unknown, c.Transactions = maps.Clone(s.Groups), maps.Clone(s.Unknown), maps.Clone(s.Transactions)
 	c.Written, c.Lives = maps.Clone(s.Written), slices.Clone(s.Lives)

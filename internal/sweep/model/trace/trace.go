@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/server/count"
 	"github.com/fencepostmq/fencepost/internal/wire"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -17,6 +18,8 @@ import (
 type Trace struct {
 	// TopicName returns the name of a topic id. It has to be set before the first request of a share consumer.
 	TopicName func(id [16]byte) string
+	// Counts is that of the counter before the trace. Without it, a State has no Requests and no Writes.
+	Counts func() (map[kmsg.Key]count.Requests, map[string]count.Writes)
 
 	next wire.Handler
 
@@ -55,7 +58,7 @@ func (t *Trace) Reset() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.state = State{
-		Requests: map[kmsg.Key]Count{}, Topics: map[string]Topic{}, Inputs: map[Partition]Input{}, Groups: map[string]bool{},
+		Topics: map[string]Topic{}, Inputs: map[Partition]Input{}, Groups: map[string]bool{},
 		Written: map[Partition]int64{}, Unknown: map[string]bool{}, Transactions: map[string]Transaction{}, Lives: t.state.Lives,
 	}
 	for i, l := range t.state.Lives {
@@ -70,7 +73,16 @@ func (t *Trace) Reset() {
 func (t *Trace) State() State {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return t.state.clone()
+	s := t.state.clone()
+	if t.Counts != nil {
+		var writes map[string]count.Writes
+		s.Requests, writes = t.Counts()
+		for name, topic := range s.Topics {
+			topic.Writes = writes[name]
+			s.Topics[name] = topic
+		}
+	}
+	return s
 }
 
 // SetInstances sets the instance of each connection, and the name of each instance's process. Instances are numbered from 1.

@@ -10,8 +10,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 )
 
@@ -19,7 +19,7 @@ import (
 type Run struct {
 	At      play.Setting
 	Script  *play.Script
-	Trial   cell.Trial
+	Trial   trial.Trial
 	Timeout time.Duration // from its admission; 0 if only the script limits it
 	// Check gets the recording of a run without an error, before the next run is admitted in its stead. It may be nil.
 	Check func(*recording.Recording) error
@@ -47,7 +47,7 @@ func New(ctx context.Context, limit int, isCrowded func() bool) (*Runner, contex
 // Begin queues a run, and returns at once. Runs are admitted in the order of the calls.
 func (r *Runner) Begin(ctx context.Context, run Run) *Pending {
 	// Two runs without faults have to overlap also on a crowded machine, because that shows a shared port or directory.
-	t := &ticket{ignoresCrowd: run.Trial.Purpose == cell.Learn}
+	t := &ticket{ignoresCrowd: run.Trial.Purpose == trial.Learn}
 	r.update(func() { r.tickets = append(r.tickets, t) })
 	return Go(func() (*recording.Recording, error) {
 		defer r.leave(t)

@@ -2,21 +2,19 @@ package stage
 
 import (
 	"context"
-	"slices"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/cell"
+	"github.com/fencepostmq/fencepost/internal/cell/launch"
 	"github.com/fencepostmq/fencepost/internal/fault"
-	"github.com/fencepostmq/fencepost/internal/readback"
-	"github.com/fencepostmq/fencepost/internal/schema"
 	"github.com/fencepostmq/fencepost/internal/server"
-	"github.com/fencepostmq/fencepost/internal/server/client"
+	"github.com/fencepostmq/fencepost/internal/server/count"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trace"
 	"github.com/fencepostmq/fencepost/internal/sweep/program/process"
-	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/fencepostmq/fencepost/internal/wire"
 	"github.com/fencepostmq/fencepost/kafkatest"
-	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // A Broker is a running broker, as kafkatest makes it with the option Traced.
@@ -43,72 +41,16 @@ type Broker interface {
 	server.Broker
 }
 
-// Internals are the parts of a broker that a sweep needs and that are not public API.
-type Internals struct {
-	Upstream bool // the brokers are those of a real cluster
-	Ordered  bool
-	Declared []string // the topics of the options
-	Trace    *trace.Trace
-	Criteria func() verdict.Criteria
-	Attached func() bool     // reports whether a test package has used the broker
-	Unserved func() []string // a sentence for each kind of request that was not served
-	Expired  func() []string // the topics that have got records older than their retention.ms
-	Topics   func() []string
-	// Registry returns the schemas, or nil, and reports whether the user wants them served.
-	Registry func() (_ *schema.Registry, isServed bool)
-	// PartitionOf returns the partition of a record with a key.
-	PartitionOf func(key []byte, partitions int) int
-	// Listeners returns the address of each broker, for each Listen option.
-	Listeners func() [][]string
-	ReadBack  func(topic string, committed bool) *readback.Topic
-	Faults    *fault.Injector
-	// DisableCompaction lets the brokers in memory keep all records.
-	DisableCompaction func(reason error)
-	// CreateTopic succeeds if the topic exists.
-	CreateTopic func(name string, partitions int32, configs map[string]string) error
-	// Write and WithClient bypass the fault rules and the verdict.
-	Write      func(ctx context.Context, topic string, records []readback.Record) ([]readback.Record, error)
-	WithClient func(ctx context.Context, use func(context.Context, *kgo.Client) error, options ...kgo.Opt) error
-}
-
 // Traced is the option of a broker that lets a sweep count and follow the requests.
 func Traced(c *server.Config) error {
 	c.Counts = true
-	c.NewTracer = func(next wire.Handler, topicName func([16]byte) string) server.Tracer {
+	c.NewTracer = func(next wire.Handler, s *server.Server) server.Tracer {
 		t := trace.New(next)
-		t.TopicName = topicName
+		t.TopicName = s.Backend.TopicName
+		t.Counts = func() (map[kmsg.Key]count.Requests, map[string]count.Writes) { return s.Counter.Counts() } // the counter is built later
 		return t
 	}
 	return nil
-}
-
-func internalsOf(b Broker) *Internals {
-	s := server.Of(b)
-	schemas, _ := s.Schemas.(*schema.Registry)
-	var declared []string
-	for _, t := range s.Config.Topics {
-		declared = append(declared, t.Name)
-	}
-	return &Internals{
-		Upstream: s.Backend.IsReal(), Ordered: s.Config.Ordered, Declared: declared, Trace: s.Tracer.(*trace.Trace),
-		Criteria: s.Journal.Criteria, ReadBack: s.Journal.ReadBack, Expired: s.Journal.ExpiredTopics,
-		Attached: s.UsedByTests.Load, Unserved: s.Wire.Unserved, Topics: s.Topics, Listeners: s.Listeners, PartitionOf: s.Client.PartitionOf,
-		DisableCompaction: s.Backend.DisableCompaction, Faults: s.Faults,
-		Registry: func() (*schema.Registry, bool) { return schemas, s.RegistryURL != "" },
-		CreateTopic: func(name string, partitions int32, configs map[string]string) error {
-			err := s.Backend.CreateTopic(name, partitions, configs)
-			if err != nil && slices.Contains(s.Topics(), name) {
-				return nil
-			}
-			return err
-		},
-		Write: func(ctx context.Context, topic string, records []readback.Record) ([]readback.Record, error) {
-			return s.Client.Write(client.Patient(ctx), topic, records)
-		},
-		WithClient: func(ctx context.Context, use func(context.Context, *kgo.Client) error, options ...kgo.Opt) error {
-			return s.Client.With(client.Patient(ctx), use, options...)
-		},
-	}
 }
 
 // PortsOf returns the addresses at which a broker listens. A broker in memory has none.
@@ -116,11 +58,9 @@ func PortsOf(b Broker) []string { return server.Of(b).Host.Addrs() }
 
 // A Launch says how the broker of one run has to start.
 type Launch struct {
-	Run    string   // replaces {run} in the names of topics
-	Rule   string   // a fault rule that comes before all others, or ""
-	Listen []string // an address for each instance, by which the broker tells their connections apart
-	// AcceptsUnknown makes it the default to accept a first batch that does not begin at sequence 0.
-	AcceptsUnknown bool
+	Run    string    // replaces {run} in the names of topics
+	Cell   cell.Cell // has only its Fault if its rule is armed later
+	Listen []string  // an address for each instance, by which the broker tells their connections apart
 
 	Kill  func()              // for the fault action kill
 	Pause func(time.Duration) // for the fault action pause
@@ -130,13 +70,7 @@ type Launch struct {
 // http is fencepost.HTTP, which this package cannot import.
 func (l Launch) Options(http func(address string) kafkatest.Option) []kafkatest.Option {
 	options := []kafkatest.Option{Traced, kafkatest.OnKill(l.Kill), kafkatest.OnPause(l.Pause), http("127.0.0.1:0")}
-	if l.AcceptsUnknown {
-		options = append(options, kafkatest.UnknownProducer("accept"))
-	}
-	if l.Rule != "" {
-		options = append(options, kafkatest.Fault(l.Rule))
-	}
-	return options
+	return append(options, launch.Options(l.Cell)...)
 }
 
 // Env returns the environment variables for a program: the addresses of the broker, and the name of the run.

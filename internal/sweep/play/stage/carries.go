@@ -7,8 +7,8 @@ import (
 	"github.com/fencepostmq/fencepost/internal/readback"
 	"github.com/fencepostmq/fencepost/internal/recordbatch"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trace"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/wire"
 )
 
@@ -48,7 +48,7 @@ func (s *Stage) batchCarries(b *wire.Batch) (c trace.Carries) {
 }
 
 // hits returns a function that reports whether a request is one of the target, and is about the record of a point. That record must be written, or the next of its partition.
-func (s *Stage) hits(at cell.Point) func(*wire.Request) bool {
+func (s *Stage) hits(at trial.Point) func(*wire.Request) bool {
 	var record trace.Location
 	if at.Of.IsSet() {
 		record = s.Input.Locations()[at.Of.Index()]

@@ -23,7 +23,7 @@ func (s *Stage) openGate() {
 
 // ownAddresses returns those of the run's servers and of its {port}s. Any goroutine may call it.
 func (s *Stage) ownAddresses() []string {
-	all := append(slices.Concat(s.Kafka.Listeners()...), s.Kafka.Broker.HTTPAddr())
+	all := append(slices.Concat(s.Kafka.Server.Listeners()...), s.Kafka.Broker.HTTPAddr())
 	if registry, err := url.Parse(s.Kafka.Broker.RegistryURL()); err == nil {
 		all = append(all, registry.Host)
 	}

@@ -82,7 +82,7 @@ func (f *Feeder) createTopics() {
 		if n := f.partitions[p.Topic]; r.Partition == recordfile.AnyPartition && r.Key == nil { // these take the partitions in turn
 			p.Partition = earlier[p.Topic] % n
 		} else if r.Partition == recordfile.AnyPartition {
-			p.Partition = int32(f.kafka.PartitionOf(r.Key, int(n)))
+			p.Partition = int32(f.kafka.Server.Client.PartitionOf(r.Key, int(n)))
 		}
 		f.locations = append(f.locations, trace.Location{Partition: p, Offset: -1})
 		earlier[p.Topic]++
@@ -91,7 +91,7 @@ func (f *Feeder) createTopics() {
 
 func (f *Feeder) createTopic(name string, needed int32) error {
 	topic := naming.InRun(name, f.config.Name)
-	if topic == name && f.kafka.Upstream && f.config.SharesTopic {
+	if topic == name && f.kafka.Server.Backend.IsReal() && f.config.SharesTopic {
 		return fmt.Errorf("a real cluster keeps the input of earlier runs: name the topic of --input %s-{run}, and use FENCEPOST_RUN in the program's topics and group", name)
 	}
 	// A piece of a real topic may be older than the default retention. -1 is the default number of partitions.

@@ -5,8 +5,12 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
+	"github.com/fencepostmq/fencepost/internal/readback"
+	"github.com/fencepostmq/fencepost/internal/schema"
+	"github.com/fencepostmq/fencepost/internal/server"
+	"github.com/fencepostmq/fencepost/internal/server/client"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trace"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/wire"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -16,7 +20,8 @@ import (
 // Kafka is the broker of a run, as a Dependency.
 type Kafka struct {
 	Broker Broker
-	*Internals
+	Server *server.Server // the parts of Broker that are not public API
+	Trace  *trace.Trace
 
 	status  *Status
 	run     string
@@ -25,7 +30,41 @@ type Kafka struct {
 }
 
 func newKafka(s *Status, b Broker, run string) *Kafka {
-	return &Kafka{Broker: b, Internals: internalsOf(b), status: s, run: run, numbers: map[int32]int{}}
+	parts := server.Of(b)
+	return &Kafka{Broker: b, Server: parts, Trace: parts.Tracer.(*trace.Trace), status: s, run: run, numbers: map[int32]int{}}
+}
+
+// DeclaredTopics returns the topics of the broker's options.
+func (k *Kafka) DeclaredTopics() (names []string) {
+	for _, t := range k.Server.Config.Topics {
+		names = append(names, t.Name)
+	}
+	return names
+}
+
+// Registry returns the schemas, or nil, and reports whether the user wants them served.
+func (k *Kafka) Registry() (_ *schema.Registry, isServed bool) {
+	schemas, _ := k.Server.Schemas.(*schema.Registry)
+	return schemas, k.Server.RegistryURL != ""
+}
+
+// CreateTopic succeeds if the topic exists.
+func (k *Kafka) CreateTopic(name string, partitions int32, configs map[string]string) error {
+	err := k.Server.Backend.CreateTopic(name, partitions, configs)
+	if err != nil && slices.Contains(k.Server.Topics(), name) {
+		return nil
+	}
+	return err
+}
+
+// Write bypasses the fault rules and the verdict.
+func (k *Kafka) Write(ctx context.Context, topic string, records []readback.Record) ([]readback.Record, error) {
+	return k.Server.Client.Write(client.Patient(ctx), topic, records)
+}
+
+// WithClient lends a client that bypasses the fault rules and the verdict.
+func (k *Kafka) WithClient(ctx context.Context, use func(context.Context, *kgo.Client) error, options ...kgo.Opt) error {
+	return k.Server.Client.With(client.Patient(ctx), use, options...)
 }
 
 // tellApart lets the trace know the instance of a connection by its port.
@@ -34,7 +73,7 @@ func (k *Kafka) tellApart(instances []*Instance) {
 	for _, in := range instances {
 		names = append(names, in.Name)
 	}
-	for i, listener := range k.Listeners() {
+	for i, listener := range k.Server.Listeners() {
 		for _, address := range listener {
 			if i < len(instances) {
 				k.numbers[portNumber(address)] = i + 1
@@ -51,7 +90,7 @@ func (k *Kafka) Name() string { return "" }
 
 func (k *Kafka) bootstrap(instance int) string {
 	if instance > trace.ReaderInstance {
-		return strings.Join(k.Listeners()[instance-1], ",")
+		return strings.Join(k.Server.Listeners()[instance-1], ",")
 	}
 	return k.Broker.Bootstrap()
 }
@@ -66,7 +105,7 @@ func (k *Kafka) Placeholders(instance int) map[string]string {
 }
 
 // Arm adds a fault rule, unless the broker has started with it.
-func (k *Kafka) Arm(at cell.Point, a cell.Action) (Trap, error) {
+func (k *Kafka) Arm(at trial.Point, a trial.Action) (Trap, error) {
 	t := &ruleTrap{kafka: k, rule: at.Rule(a), triggered: make(chan struct{})}
 	if _, err := k.Broker.Fired(t.rule); err != nil {
 		if err := k.Broker.Fault(t.rule); err != nil {

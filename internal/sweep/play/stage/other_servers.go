@@ -15,7 +15,7 @@ import (
 // OtherServers returns those of all processes. Only Linux knows them.
 func (s *Stage) OtherServers() (all []otherserver.Server) {
 	own := []string{s.Kafka.Broker.HTTPAddr()}
-	for _, listener := range s.Kafka.Listeners() {
+	for _, listener := range s.Kafka.Server.Listeners() {
 		own = append(own, listener...)
 	}
 	isOwn := func(peer netip.AddrPort) bool {

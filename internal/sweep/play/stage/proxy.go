@@ -11,10 +11,10 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trace"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 )
 
 // A Proxy is a server other than the broker, as a Dependency.
@@ -44,7 +44,7 @@ type Proxy struct {
 
 func (s *Stage) startProxy(server *dependency.Server) (*Proxy, error) {
 	c := s.config
-	p := &Proxy{name: server.Spec().Name, ignores: s.Outputs.ignores, isOrdered: s.Kafka.Ordered}
+	p := &Proxy{name: server.Spec().Name, ignores: s.Outputs.ignores, isOrdered: s.Kafka.Server.Config.Ordered}
 	p.comparesKeys = server.Spec().IsRedis() && c.ComparesKeys(p.name)
 	if server.Spec().IsRedis() || slices.ContainsFunc(c.Servers, func(d *dependency.Server) bool { return d != server && d.Kind().IsDatabase() }) {
 		p.prefix = p.name + "."
@@ -57,7 +57,7 @@ func (s *Stage) startProxy(server *dependency.Server) (*Proxy, error) {
 		IsOfInput:   func(values [][]byte) bool { return s.filter.isOfInput(recordOf(values)) },
 		SkipTable:   func(name string) bool { return p.ignores(p.prefix + name) },
 		ChooseName: func(name, former string) string {
-			if usesFormerName(slices.Concat(s.Kafka.Criteria().Ignore, c.Promised, c.Aggregates), p.prefix+name, p.prefix+former) {
+			if usesFormerName(slices.Concat(s.Kafka.Server.Journal.Criteria().Ignore, c.Promised, c.Aggregates), p.prefix+name, p.prefix+former) {
 				return former
 			}
 			return name
@@ -152,10 +152,10 @@ func (p *Proxy) isOwn(address netip.AddrPort) bool {
 }
 
 // Arm implements Dependency.
-func (p *Proxy) Arm(at cell.Point, a cell.Action) (Trap, error) {
+func (p *Proxy) Arm(at trial.Point, a trial.Action) (Trap, error) {
 	arm, action := p.Calls.Arm, dependency.Action(a)
 	switch a {
-	case cell.Withhold:
+	case trial.Withhold:
 		action = dependency.Hold
 	case Outage:
 		arm, action = p.Calls.ArmLasting, p.Kind.Failure()

@@ -48,7 +48,7 @@ func (r *Reader) PlainName(topic string) string {
 }
 
 func (r *Reader) ignores(name string) bool {
-	patterns := r.kafka.Criteria().Ignore
+	patterns := r.kafka.Server.Journal.Criteria().Ignore
 	return verdict.Ignores(patterns, name) || verdict.Ignores(patterns, r.PlainName(name))
 }
 
@@ -89,7 +89,7 @@ const (
 
 // read returns the committed records that the program has written to a topic. A real cluster may have others, too.
 func (r *Reader) read(name string, starts map[int32]int64) (all []compare.Record) {
-	topic := r.kafka.ReadBack(name, true)
+	topic := r.kafka.Server.Journal.ReadBack(name, true)
 	topic.Partitions, topic.Starts = slices.Sorted(maps.Keys(starts)), starts
 	var err error
 	for range readTries {
@@ -131,8 +131,8 @@ func (r *Reader) HasOpenTransaction(state *trace.State) bool {
 	ctx := r.status.Context()
 	for name, topic := range state.Topics {
 		for partition := range topic.Starts {
-			_, stable, err := r.kafka.ReadBack(name, true).Bounds(ctx, partition)
-			if _, end, endErr := r.kafka.ReadBack(name, false).Bounds(ctx, partition); err == nil && endErr == nil && stable < end && !r.ignores(name) {
+			_, stable, err := r.kafka.Server.Journal.ReadBack(name, true).Bounds(ctx, partition)
+			if _, end, endErr := r.kafka.Server.Journal.ReadBack(name, false).Bounds(ctx, partition); err == nil && endErr == nil && stable < end && !r.ignores(name) {
 				return true
 			}
 		}

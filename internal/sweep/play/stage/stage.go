@@ -14,8 +14,8 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
 	"github.com/fencepostmq/fencepost/internal/sweep/guard/confine"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/program/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/program/process"
 )
@@ -117,8 +117,8 @@ func Open(ctx context.Context, c *Config) (*Stage, error) {
 	}
 	s.Input = newFeeder(s.Status, s.Kafka, c)
 	s.Outputs = newReader(s.Status, s.Kafka, s.Commands, s.Input, c)
-	if c.Managed || !s.Kafka.Criteria().Identity.Empty() { // then the outputs are read back
-		s.Kafka.DisableCompaction(errCompaction)
+	if c.Managed || !s.Kafka.Server.Journal.Criteria().Identity.Empty() { // then the outputs are read back
+		s.Kafka.Server.Backend.DisableCompaction(errCompaction)
 	}
 	s.Fail(s.alarm())
 	s.Commands.prepare()
@@ -155,13 +155,13 @@ func (s *Stage) startProxies(ofSetup bool) {
 }
 
 // Arm sets a trap at a point of the broker or of another dependency. It returns nil if the run has failed.
-func (s *Stage) Arm(at cell.Point, a cell.Action) Trap {
+func (s *Stage) Arm(at trial.Point, a trial.Action) Trap {
 	if s.Err() != nil {
 		return nil
 	}
 	isAimed := at.Of.IsSet() || at.OfSecond || at.SeveralBatches
 	if at.Dependency == "" && (len(s.copies) > 1 || isAimed) {
-		s.Fail(s.Kafka.Faults.Aim(at.Rule(a), s.hits(at)))
+		s.Fail(s.Kafka.Server.Faults.Aim(at.Rule(a), s.hits(at)))
 	}
 	all := s.Commands.Variables.dependencies
 	trap, err := all[slices.IndexFunc(all, func(d Dependency) bool { return d.Name() == at.Dependency })].Arm(at, a)

@@ -3,10 +3,11 @@ package result
 import (
 	"slices"
 
+	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/ended"
 	"github.com/fencepostmq/fencepost/internal/sweep/faults"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 )
 
 func allowsProblem(all []ended.Allowance, c cell.Cell, p *judge.Problem) bool {
@@ -14,7 +15,7 @@ func allowsProblem(all []ended.Allowance, c cell.Cell, p *judge.Problem) bool {
 }
 
 // allowancesFor returns the allowances of a lenient cell. One that matches a kill covers it, too.
-func allowancesFor(profile *cell.Profile, c cell.Cell, all []ended.Allowance) []ended.Allowance {
+func allowancesFor(profile *trial.Profile, c cell.Cell, all []ended.Allowance) []ended.Allowance {
 	for _, a := range all {
 		if faults.MatchesKill(profile, c, a.Pattern) {
 			all = append(slices.Clip(all), ended.Allowance{Pattern: "*", Outcome: a.Outcome})
@@ -31,7 +32,7 @@ func AllowedBy(earlier *Result) []ended.Allowance {
 	}
 	isCopyInOutput := func(b Bug) bool { return b.Outcome == cell.Duplicated && b.Sink != "" }
 	for _, c := range earlier.Cells {
-		if c.Fault == ended.LongOutage && slices.ContainsFunc(c.bugs(), isCopyInOutput) {
+		if c.Fault == cell.LongOutage && slices.ContainsFunc(c.bugs(), isCopyInOutput) {
 			return []ended.Allowance{{Pattern: ended.TopicOutages}}
 		}
 	}

@@ -6,11 +6,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/ended"
 	"github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
@@ -18,9 +18,9 @@ import (
 )
 
 var (
-	outageBefore = cell.New("produce", cell.Before, ended.LongOutage, "second", "")
-	outageAfter  = cell.New("produce", cell.After, ended.LongOutage, "second", "")
-	partialFatal = cell.New("produce", cell.Before, ended.OnePartitionFatal, cell.First, "")
+	outageBefore = cell.New("produce", cell.Before, cell.LongOutage, "second", "")
+	outageAfter  = cell.New("produce", cell.After, cell.LongOutage, "second", "")
+	partialFatal = cell.New("produce", cell.Before, cell.OnePartitionFatal, cell.First, "")
 )
 
 // endedRun returns the run of a program that has ended with exit code 0. It has stored none of its three records if the findings have a wrong count.
@@ -117,7 +117,7 @@ func TestHangInLenientCell(t *testing.T) {
 }
 
 func TestOutageOfTopic(t *testing.T) {
-	ofAudit := cell.New("produce", cell.After, ended.LongOutage, ended.FirstIn+"audit", "")
+	ofAudit := cell.New("produce", cell.After, cell.LongOutage, cell.FirstIn+"audit", "")
 	for _, kinds := range [][]verdict.Kind{{verdict.Missing, verdict.WrongCount}, {verdict.ProbablyDuplicated}, {verdict.Reordered}} {
 		if got := result.Judge(endedRun(ofAudit, kinds...), programThatEnds(0), result.Excuses{}); got.Breaks {
 			t.Errorf("%q breaks without a surplus of records", kinds)

@@ -5,16 +5,17 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/ended"
 	"github.com/fencepostmq/fencepost/internal/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/faults"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trace"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
@@ -45,7 +46,7 @@ type CellResult struct {
 	addedFault string               // see Recording.AddedFault
 	bugsOfRuns []Bug                // the bugs of each run
 	notes      []note.Note          // for the result of the sweep
-	untried    []cell.Untried       // the same
+	untried    []trial.Untried      // the same
 	tooShort   *ended.TooShort      // nil unless its fault has ended before the client's timeout
 	followUps  []string             // the faults that it calls for, see Fault.Follows
 	doubled    []compare.Difference // by the run that delivers all input again

@@ -5,11 +5,12 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare/phrase"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trace"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
@@ -47,25 +48,25 @@ type CoveredCell struct {
 }
 
 // placeOf returns the indexes of a trial's kind and step. The step is -1 if the trial is at none.
-func placeOf(b *baseline.Baseline, t cell.Trial) (kind, step int) {
+func placeOf(b *baseline.Baseline, t trial.Trial) (kind, step int) {
 	profile := &b.Profile
-	stepIn := func(k cell.Kind) int {
-		return slices.IndexFunc(k.Steps, func(s cell.Step) bool { return s.IsHitBy(t) && (s.Instance == 0 || processOf(b, s) == t.Process) })
+	stepIn := func(k trial.Kind) int {
+		return slices.IndexFunc(k.Steps, func(s trial.Step) bool { return s.IsHitBy(t) && (s.Instance == 0 || processOf(b, s) == t.Process) })
 	}
 	switch {
 	case t.Request != "":
-		kind = slices.IndexFunc(profile.Kinds, func(k cell.Kind) bool { return k.Name == t.Route() })
+		kind = slices.IndexFunc(profile.Kinds, func(k trial.Kind) bool { return k.Name == t.Route() })
 		if kind < 0 {
 			kind = b.KindOf(t.RequestIndex)
 		}
-	case t.Kind == cell.OtherWrites:
+	case t.Kind == trial.OtherWrites:
 		kind = len(profile.Kinds) - 1
 	case t.Kind != "":
 		kind = b.KindOf(t.Record)
 	case t.Point.Dependency != "" && t.Point.Dependency != spec.RegistryVariable:
 		kind = b.KindOf(profile.RecordOf(t.Point.Dependency))
 	default:
-		kind = slices.IndexFunc(profile.Kinds, func(k cell.Kind) bool { i := stepIn(k); return i >= 0 && k.Steps[i].HasCells })
+		kind = slices.IndexFunc(profile.Kinds, func(k trial.Kind) bool { i := stepIn(k); return i >= 0 && k.Steps[i].HasCells })
 		if kind < 0 {
 			return max(0, b.KindOf(profile.Leading)), -1
 		}
@@ -74,7 +75,7 @@ func placeOf(b *baseline.Baseline, t cell.Trial) (kind, step int) {
 	return kind, stepIn(profile.Kinds[kind])
 }
 
-func processOf(b *baseline.Baseline, s cell.Step) string {
+func processOf(b *baseline.Baseline, s trial.Step) string {
 	for i, name := range b.Spec.InstanceNames() {
 		if trace.InstanceOf(i) == s.Instance {
 			return name
@@ -84,7 +85,7 @@ func processOf(b *baseline.Baseline, s cell.Step) string {
 }
 
 // cover sets Kinds. trials are those that were chosen.
-func (r *Result) cover(b *baseline.Baseline, trials []cell.Trial) {
+func (r *Result) cover(b *baseline.Baseline, trials []trial.Trial) {
 	for _, k := range b.Profile.Kinds {
 		covered := CoveredKind{Label: k.Label, Name: k.Name, Count: k.Count, Line: k.Line, LeftOut: k.IsLeftOut, Writes: []string{}, Steps: []CoveredStep{}}
 		covered.Writes = append(covered.Writes, phrase.PlaceNames(k.Sinks)...)
@@ -122,7 +123,7 @@ func (r *Result) cellNamed(name string) *CellResult {
 
 // uncovered returns a phrase for the kinds that no cell has hit, and one for such writes. trials has those that have run, and those that
 // only --only or --shard has left out.
-func (r *Result) uncovered(b *baseline.Baseline, trials []cell.Trial) (phrases []string) {
+func (r *Result) uncovered(b *baseline.Baseline, trials []trial.Trial) (phrases []string) {
 	profile := &b.Profile
 	if len(profile.Kinds) == 0 {
 		return nil
@@ -145,7 +146,7 @@ func (r *Result) uncovered(b *baseline.Baseline, trials []cell.Trial) (phrases [
 	}
 	var labels, writes []string
 	for n, k := range profile.Kinds {
-		if !hasCell[n] && k.Name != cell.OtherWrites {
+		if !hasCell[n] && k.Name != trial.OtherWrites {
 			labels = append(labels, k.Label)
 		}
 	}
@@ -167,7 +168,7 @@ func (r *Result) uncovered(b *baseline.Baseline, trials []cell.Trial) (phrases [
 const maxInFirstLine = 3
 
 // kindsNotTried returns the kinds of records beyond the limit, and the fields whose values get no kinds.
-func kindsNotTried(b *baseline.Baseline) (left []cell.Untried) {
+func kindsNotTried(b *baseline.Baseline) (left []trial.Untried) {
 	profile, n := &b.Profile, 0
 	for _, k := range profile.Kinds {
 		if k.IsLeftOut {
@@ -175,11 +176,11 @@ func kindsNotTried(b *baseline.Baseline) (left []cell.Untried) {
 		}
 	}
 	if n > 0 && b.Program != spec.Application {
-		left = cell.NotTried(text.Plural(n, "kind")+" of records", fmt.Sprint("only ", len(profile.Kinds)-n, " get cells"), fmt.Sprint("--max-kinds ", len(profile.Kinds)))
+		left = trial.NotTried(text.Plural(n, "kind")+" of records", fmt.Sprint("only ", len(profile.Kinds)-n, " get cells"), fmt.Sprint("--max-kinds ", len(profile.Kinds)))
 	}
 	if len(profile.Data) > 0 {
-		flag := fmt.Sprint("--max-kinds ", max(cell.MaxOperations, 2*len(profile.Kinds)))
-		left = append(left, cell.Untried{What: "faults at each value of " + text.JoinSome(profile.Data, maxInFirstLine, "other field"), Why: "it seems to select no handler", Flag: flag})
+		flag := fmt.Sprint("--max-kinds ", max(trial.MaxOperations, 2*len(profile.Kinds)))
+		left = append(left, trial.Untried{What: "faults at each value of " + text.JoinSome(profile.Data, maxInFirstLine, "other field"), Why: "it seems to select no handler", Flag: flag})
 	}
 	return left
 }

@@ -4,13 +4,14 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/faults"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge/cause"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trace"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 )
 
 // This file chooses the further runs that may explain the bugs of a service, and applies what they show. No outcome changes by that.
@@ -68,21 +69,21 @@ func (c *CellResult) rewriteReport() {
 
 // A Shrink is a cell that runs again with one record alone.
 type Shrink struct {
-	Trial cell.Trial
+	Trial trial.Trial
 
 	finding Finding
 	member  cellProblem
 }
 
 // ShrinksOf returns one for each bug that fails the sweep, and whose cause is unknown or whose story has holes. trials has those of the cells.
-func ShrinksOf(cells []CellResult, trials []cell.Trial, b *baseline.Baseline) (all []Shrink) {
+func ShrinksOf(cells []CellResult, trials []trial.Trial, b *baseline.Baseline) (all []Shrink) {
 	for _, f := range FindingsOf(cells) {
 		isExplained := f.Mistake == cause.ForgetsState || f.Mistake != "" && !f.HasHoles
 		if !f.Breaks || isExplained {
 			continue
 		}
 		for _, m := range f.members {
-			i := slices.IndexFunc(trials, func(t cell.Trial) bool { return t.Name() == m.cell.Name() })
+			i := slices.IndexFunc(trials, func(t trial.Trial) bool { return t.Name() == m.cell.Name() })
 			if i < 0 || m.Finding == nil || m.Mistake != f.Mistake {
 				continue
 			}

@@ -5,12 +5,13 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
 	"github.com/fencepostmq/fencepost/internal/sweep/faults"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
@@ -74,19 +75,19 @@ func placeName(c CellResult) string {
 }
 
 // notReached returns the kinds of faults of which no cell was reached.
-func notReached(cells []CellResult) (left []cell.Untried) {
+func notReached(cells []CellResult) (left []trial.Untried) {
 	for _, c := range cells {
 		kind := kindOf(c.Cell, c.Call)
 		if !slices.ContainsFunc(cells, func(o CellResult) bool { return kindOf(o.Cell, o.Call) == kind && o.Outcome != cell.NotReached }) {
 			what := strings.NewReplacer(" at {}", "", "#", "calls").Replace(kind)
-			left = text.AppendNew(left, cell.Untried{What: what, Why: "not reached"})
+			left = text.AppendNew(left, trial.Untried{What: what, Why: "not reached"})
 		}
 	}
 	return left
 }
 
 // untriedInCells returns what the runs of cells have left open.
-func untriedInCells(cells []CellResult) (left []cell.Untried) {
+func untriedInCells(cells []CellResult) (left []trial.Untried) {
 	for _, c := range cells {
 		for _, u := range c.untried {
 			left = text.AppendNew(left, u)
@@ -96,50 +97,50 @@ func untriedInCells(cells []CellResult) (left []cell.Untried) {
 }
 
 // longerOutage says so if the program has retried to the end of an outage, because it may give up later.
-func longerOutage(cells []CellResult) []cell.Untried {
+func longerOutage(cells []CellResult) []trial.Untried {
 	if !slices.ContainsFunc(cells, func(c CellResult) bool { return c.outlasted }) {
 		return nil
 	}
-	return cell.NotTried("a longer outage", "the program was still retrying when the outage ended", "--disturb")
+	return trial.NotTried("a longer outage", "the program was still retrying when the outage ended", "--disturb")
 }
 
 // unseen returns what needs a flag that the user has not given.
-func unseen(b *baseline.Baseline) (left []cell.Untried) {
+func unseen(b *baseline.Baseline) (left []trial.Untried) {
 	for _, address := range b.Survey.OtherServers {
 		if !b.Spec.Brokers.Has(address) {
-			left = append(left, cell.Untried{What: address + ", to which it connects", Flag: further(b.Spec, "another", "--dependency")})
+			left = append(left, trial.Untried{What: address + ", to which it connects", Flag: further(b.Spec, "another", "--dependency")})
 		}
 	}
 	if b.Spec.Background.Exists() && len(b.Spec.DependencySpecs) > 0 {
-		left = append(left, cell.Untried{What: "calls that the program also makes without input", Why: "only those with a word of the input get faults"})
+		left = append(left, trial.Untried{What: "calls that the program also makes without input", Why: "only those with a word of the input get faults"})
 	}
 	for _, calls := range b.Survey.Calls {
 		if calls.HasTwoPhases {
-			left = append(left, cell.Untried{What: "the recovery of a two-phase commit at " + calls.Dependency, Why: "no kill is aimed between its PREPARE and its COMMIT"})
+			left = append(left, trial.Untried{What: "the recovery of a two-phase commit at " + calls.Dependency, Why: "no kill is aimed between its PREPARE and its COMMIT"})
 		}
 	}
 	seesRows := b.Spec.Effects != "" || len(b.Survey.Tables) > 0
 	if b.Program.KeepsRunning() && !seesRows && len(b.Spec.Calls) == 0 {
-		left = append(left, cell.Untried{What: "effects outside Kafka", Flag: "--dependency or --effects"})
+		left = append(left, trial.Untried{What: "effects outside Kafka", Flag: "--dependency or --effects"})
 	}
 	if b.Program == spec.Application && !seesRows {
-		left = append(left, cell.Untried{What: "a database in memory, such as H2", Why: "each kill empties it; see fencepost docs databases#h2"})
+		left = append(left, trial.Untried{What: "a database in memory, such as H2", Why: "each kill empties it; see fencepost docs databases#h2"})
 	}
 	for _, d := range b.Spec.DependencySpecs {
 		switch {
 		case b.Program == spec.Ends:
-			left = append(left, cell.Untried{What: "faults at " + d.Name, Flag: "--service"})
+			left = append(left, trial.Untried{What: "faults at " + d.Name, Flag: "--service"})
 		case d.Kind() == dependency.HTTP && len(b.Spec.Calls) == 0:
-			left = append(left, cell.Untried{What: "the requests to " + d.Name + " as effects", Flag: "--calls"})
+			left = append(left, trial.Untried{What: "the requests to " + d.Name + " as effects", Flag: "--calls"})
 		}
 	}
 	if b.Program == spec.Ends && b.Profile.Brokers <= 1 && b.Profile.Produces+b.Profile.Commits > 0 && !b.Profile.Upstream {
-		left = append(left, cell.Untried{What: faults.FailedBrokers, Flag: "--brokers 3", IsUsual: true})
+		left = append(left, trial.Untried{What: faults.FailedBrokers, Flag: "--brokers 3", IsUsual: true})
 	}
 	switch {
 	case b.Program == spec.Application, b.Program == spec.Ends && b.Compares():
 	case !b.Survey.Ordered && b.Profile.Produces > 0:
-		left = append(left, cell.Untried{What: "order", Flag: "--ordered", IsUsual: true})
+		left = append(left, trial.Untried{What: "order", Flag: "--ordered", IsUsual: true})
 	case b.Survey.Ordered && b.Program.KeepsRunning():
 		left = append(left, whyNoOrder(b)...)
 	}
@@ -147,9 +148,9 @@ func unseen(b *baseline.Baseline) (left []cell.Untried) {
 }
 
 // MergeReasons makes one entry of those with the same reason and flag.
-func MergeReasons(all []cell.Untried) (merged []cell.Untried) {
+func MergeReasons(all []trial.Untried) (merged []trial.Untried) {
 	for _, u := range all {
-		if i := slices.IndexFunc(merged, func(m cell.Untried) bool { return m.Why != "" && m.Why == u.Why && m.Flag == u.Flag }); i >= 0 {
+		if i := slices.IndexFunc(merged, func(m trial.Untried) bool { return m.Why != "" && m.Why == u.Why && m.Flag == u.Flag }); i >= 0 {
 			merged[i].What += ", " + u.What
 		} else {
 			merged = append(merged, u)
@@ -159,17 +160,17 @@ func MergeReasons(all []cell.Untried) (merged []cell.Untried) {
 }
 
 // whyNoOrder returns why --ordered checks nothing in the cells of a service, or nil.
-func whyNoOrder(b *baseline.Baseline) []cell.Untried {
+func whyNoOrder(b *baseline.Baseline) []trial.Untried {
 	const what, noKey = "order", "no key has several outputs in one order, from input in one partition"
 	switch {
 	case b.Profile.ChecksOrder:
 		return nil
 	case b.Profile.Produces == 0:
-		return cell.NotTried("order after a fault", "only that of records in topics is compared", "")
+		return trial.NotTried("order after a fault", "only that of records in topics is compared", "")
 	case hasInputKeys(b):
-		return cell.NotTried(what, noKey, "")
+		return trial.NotTried(what, noKey, "")
 	}
-	return cell.NotTried(what, noKey, "--input-key")
+	return trial.NotTried(what, noKey, "--input-key")
 }
 
 func hasInputKeys(b *baseline.Baseline) bool {
@@ -182,9 +183,9 @@ func hasInputKeys(b *baseline.Baseline) bool {
 }
 
 // longDowntime names the downtime that no cell has, if rows expire.
-func longDowntime(b *baseline.Baseline) []cell.Untried {
+func longDowntime(b *baseline.Baseline) []trial.Untried {
 	if b.Expiring == nil {
 		return nil
 	}
-	return cell.NotTried("a downtime that is longer than rows stay in "+phrase.PlaceList(b.Expiring), "the program deletes them by their age, and each restart comes at once", "")
+	return trial.NotTried("a downtime that is longer than rows stay in "+phrase.PlaceList(b.Expiring), "the program deletes them by their age, and each restart comes at once", "")
 }

@@ -3,10 +3,10 @@ package result
 import (
 	"testing"
 
+	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge/cause"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 )
 
 func TestUnknownCauseJoinsOnlyTheSameKindOfFault(t *testing.T) {

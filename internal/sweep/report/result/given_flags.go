@@ -4,8 +4,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 )
 
 // This file keeps a remedy from advising a flag that the user has given.
@@ -30,7 +30,7 @@ func isGiven(s *spec.Spec, flag string) bool {
 }
 
 // WithoutGivenFlags takes the given flags out of the remedies of some entries, such as the first of "--dependency or --effects".
-func WithoutGivenFlags(s *spec.Spec, all []cell.Untried) []cell.Untried {
+func WithoutGivenFlags(s *spec.Spec, all []trial.Untried) []trial.Untried {
 	all = slices.Clone(all)
 	for i, u := range all {
 		flags := slices.DeleteFunc(strings.Split(u.Flag, " or "), func(flag string) bool { return isGiven(s, flag) })

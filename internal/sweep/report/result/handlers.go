@@ -3,13 +3,14 @@ package result
 import (
 	"slices"
 
+	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trace"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 )
 
 // This file tells the problems of different handlers apart.
@@ -22,7 +23,7 @@ func (c *CellResult) findHandlers(r *recording.Recording, b *baseline.Baseline) 
 	}
 	aimed := b.KindOf(r.Aimed.Index())
 	if c.Request != "" {
-		aimed = slices.IndexFunc(profile.Kinds, func(k cell.Kind) bool { return k.Name == c.Route() })
+		aimed = slices.IndexFunc(profile.Kinds, func(k trial.Kind) bool { return k.Name == c.Route() })
 	}
 	for i := range c.Problems {
 		p, kind, instance := &c.Problems[i], aimed, 0
@@ -49,7 +50,7 @@ func (c *CellResult) findHandlers(r *recording.Recording, b *baseline.Baseline) 
 }
 
 // writerOf returns the index of the only kind that writes to a sink, or else the given one. A fault also hits the records that come after its own.
-func writerOf(all []cell.Kind, kind int, sink string) int {
+func writerOf(all []trial.Kind, kind int, sink string) int {
 	var writers []int
 	for i, k := range all {
 		if slices.ContainsFunc(k.Sinks, func(own string) bool { return phrase.UserName(own) == sink }) {
@@ -62,9 +63,9 @@ func writerOf(all []cell.Kind, kind int, sink string) int {
 	return kind
 }
 
-func isRelayed(profile *cell.Profile, topic string) bool {
-	return slices.ContainsFunc(profile.Kinds, func(k cell.Kind) bool {
-		return slices.ContainsFunc(k.Steps, func(s cell.Step) bool { return s.IsRelays && s.Topic == topic })
+func isRelayed(profile *trial.Profile, topic string) bool {
+	return slices.ContainsFunc(profile.Kinds, func(k trial.Kind) bool {
+		return slices.ContainsFunc(k.Steps, func(s trial.Step) bool { return s.IsRelays && s.Topic == topic })
 	})
 }
 

@@ -9,8 +9,8 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare/naming"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare/phrase"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
@@ -54,7 +54,7 @@ const maxHiddenKinds = 3
 func hiddenKinds(b *baseline.Baseline) (phrases []string) {
 	lines := map[string][]string{} // by the end of the phrase
 	for _, k := range b.Profile.Kinds {
-		if k.IsLeftOut || k.Record == cell.AnyRecord {
+		if k.IsLeftOut || k.Record == trial.AnyRecord {
 			continue // the kind has no record that a fault hits
 		}
 		for why, sinks := range sinksThatHide(b, k) {
@@ -69,7 +69,7 @@ func hiddenKinds(b *baseline.Baseline) (phrases []string) {
 }
 
 // sinksThatHide returns the sinks in which the loss of a kind's record may not show, by the reason.
-func sinksThatHide(b *baseline.Baseline, k cell.Kind) map[string][]string {
+func sinksThatHide(b *baseline.Baseline, k trial.Kind) map[string][]string {
 	written := k.Sinks
 	if len(written) == 0 && b.Stepwise != nil && !slices.Contains(b.Stepwise.Singles(), k.Record) {
 		written = b.Profile.Overwritten // the record has waited for a full batch, so its sinks are not known
@@ -85,7 +85,7 @@ func sinksThatHide(b *baseline.Baseline, k cell.Kind) map[string][]string {
 			showsSomewhere = true
 		}
 	}
-	if showsSomewhere && cell.CountDurableWrites(k.Steps) == 1 {
+	if showsSomewhere && trial.CountDurableWrites(k.Steps) == 1 {
 		return nil // a transaction is lost as a whole, so one sink that shows the loss is enough
 	}
 	return byReason

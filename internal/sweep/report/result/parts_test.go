@@ -3,9 +3,10 @@ package result
 import (
 	"testing"
 
+	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/ended"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge/cause"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 )
 
 // TestCellWithParts wants a sweep that accepts a loss at one part of a cell to accept it in that cell, too.
@@ -31,7 +32,7 @@ func TestCellWithParts(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			r := lossIn(c.cell, "", "ledger")
 			r.conclude(Excuses{
-				Allowed: allowancesFor(&cell.Profile{}, c.cell, []ended.Allowance{{Pattern: c.allow, Outcome: cell.Lost}}),
+				Allowed: allowancesFor(&trial.Profile{}, c.cell, []ended.Allowance{{Pattern: c.allow, Outcome: cell.Lost}}),
 				Known:   []Bug{{Outcome: cell.Lost, Sink: "ledger", Class: c.known}},
 			})
 			if r.Breaks != c.breaks {

@@ -3,7 +3,7 @@ package result
 import (
 	"reflect"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
+	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 

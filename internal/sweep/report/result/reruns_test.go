@@ -4,8 +4,8 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 )
 
 // runOf returns a run of a cell that has broken the topic invoices in some ways.

@@ -7,29 +7,31 @@ package result
 import (
 	"slices"
 
+	"github.com/fencepostmq/fencepost/internal/cell"
+	"github.com/fencepostmq/fencepost/internal/ended"
 	"github.com/fencepostmq/fencepost/internal/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/faults"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/text"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 )
 
 // A Result is the result of a sweep.
 type Result struct {
-	Command   []string      `json:"command"` // or NAME=COMMAND of each process
-	Processes []string      `json:"processes,omitempty"`
-	Seed      uint64        `json:"seed"`
-	Workload  cell.Workload `json:"workload"`
-	Cells     []CellResult  `json:"cells"`
-	Broken    int           `json:"broken"`
-	Planned   int           `json:"planned"` // cells, also if the sweep was interrupted
-	Findings  []Finding     `json:"findings"`
+	Command   []string       `json:"command"` // or NAME=COMMAND of each process
+	Processes []string       `json:"processes,omitempty"`
+	Seed      uint64         `json:"seed"`
+	Workload  ended.Workload `json:"workload"`
+	Cells     []CellResult   `json:"cells"`
+	Broken    int            `json:"broken"`
+	Planned   int            `json:"planned"` // cells, also if the sweep was interrupted
+	Findings  []Finding      `json:"findings"`
 
 	Service      bool           `json:"service"`
 	AtLeastOnce  bool           `json:"at_least_once,omitempty"` // duplicates are allowed
@@ -49,12 +51,12 @@ type Result struct {
 
 	Kinds []CoveredKind `json:"kinds,omitempty"` // of records or requests
 
-	Tried    []string       `json:"tried"` // each a phrase, such as: a rebalance
-	NotTried []cell.Untried `json:"not_tried"`
-	Notes    []note.Note    `json:"notes"`
-	Untested []string       `json:"untested,omitempty"`  // the processes, topics, tables, kinds and writes that a pass says nothing about, each a phrase
-	TestWith string         `json:"test_with,omitempty"` // the command for LongerOutage; the caller of sweep.Run sets it
-	Remedies Remedies       `json:"-"`
+	Tried    []string        `json:"tried"` // each a phrase, such as: a rebalance
+	NotTried []trial.Untried `json:"not_tried"`
+	Notes    []note.Note     `json:"notes"`
+	Untested []string        `json:"untested,omitempty"`  // the processes, topics, tables, kinds and writes that a pass says nothing about, each a phrase
+	TestWith string          `json:"test_with,omitempty"` // the command for LongerOutage; the caller of sweep.Run sets it
+	Remedies Remedies        `json:"-"`
 
 	Changes *Changes     `json:"baseline,omitempty"` // since the report of sweep.Options.Earlier
 	Listed  []ListedCell `json:"listed,omitzero"`    // with sweep.Options.List
@@ -107,7 +109,7 @@ func (r *Result) Describe(b *baseline.Baseline) {
 }
 
 // List sets the cells of a sweep that runs none.
-func (r *Result) List(b *baseline.Baseline, trials []cell.Trial) {
+func (r *Result) List(b *baseline.Baseline, trials []trial.Trial) {
 	r.Planned, r.Listed = len(trials), []ListedCell{}
 	for _, t := range trials {
 		call := faults.CallOf(&b.Profile, t.Cell)
@@ -117,13 +119,13 @@ func (r *Result) List(b *baseline.Baseline, trials []cell.Trial) {
 
 // A Plan has the trials of a sweep. Only a program that keeps running needs All and ByDefault.
 type Plan struct {
-	All       []cell.Trial // that the program has
-	ByDefault []cell.Trial // that run if no flag selects cells
-	Chosen    []cell.Trial // for this sweep
+	All       []trial.Trial // that the program has
+	ByDefault []trial.Trial // that run if no flag selects cells
+	Chosen    []trial.Trial // for this sweep
 }
 
 // SetCoverage sets Kinds, Untested and Remedies. It returns the empty topics that only count as not tried.
-func (r *Result) SetCoverage(b *baseline.Baseline, plan Plan, topics *TopicUse) (left []cell.Untried) {
+func (r *Result) SetCoverage(b *baseline.Baseline, plan Plan, topics *TopicUse) (left []trial.Untried) {
 	if b.Program.KeepsRunning() {
 		r.Remedies = Remedies{}
 		var emptyTopics []string
@@ -145,7 +147,7 @@ func (r *Result) SetCoverage(b *baseline.Baseline, plan Plan, topics *TopicUse) 
 }
 
 // Conclude sets what was tried and what was not, and the notes of all runs. Of those about Teardown or SharedKey, one is enough.
-func (r *Result) Conclude(b *baseline.Baseline, left []cell.Untried, forbidden []string) {
+func (r *Result) Conclude(b *baseline.Baseline, left []trial.Untried, forbidden []string) {
 	left = append(left, r.addTooShort()...)
 	left = slices.Concat(kindsNotTried(b), unseen(b), notReached(r.Cells), left, untriedInCells(r.Cells), longerOutage(r.Cells), longDowntime(b))
 	r.Tried, r.NotTried = tried(r.Cells), MergeReasons(WithoutGivenFlags(b.Spec, left))

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/fencepostmq/fencepost/internal/ended"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
+	"github.com/fencepostmq/fencepost/internal/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
@@ -17,16 +17,16 @@ func (c *CellResult) IsTooShort() bool { return c.tooShort != nil }
 
 // IsUntested reports whether the client has outlasted an outage, and would have given up later.
 func (c *CellResult) IsUntested() bool {
-	return c.IsTooShort() && c.Fault == ended.LongOutage && !c.tooShort.IsEndless
+	return c.IsTooShort() && c.Fault == cell.LongOutage && !c.tooShort.IsEndless
 }
 
 // addTooShort adds an untested part for the outages that were too short. It returns what they and the delays have not tried.
-func (r *Result) addTooShort() (left []cell.Untried) {
+func (r *Result) addTooShort() (left []trial.Untried) {
 	for _, c := range r.Cells {
 		if !c.IsTooShort() {
 			continue
 		}
-		u := cell.Untried{What: c.tooShort.What, Why: c.tooShort.Why}
+		u := trial.Untried{What: c.tooShort.What, Why: c.tooShort.Why}
 		if needs := c.tooShort.Needs; needs > 0 && c.Fault == cell.Delay {
 			u.Flag = "--delay " + text.Duration(needs)
 		} else if needs > 0 {

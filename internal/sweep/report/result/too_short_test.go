@@ -5,9 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/fencepostmq/fencepost/internal/ended"
+	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/fault"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
 	"github.com/fencepostmq/fencepost/internal/verdict"
@@ -16,7 +15,7 @@ import (
 func TestFaultThatIsTooShort(t *testing.T) {
 	const rdkafka, java = "librdkafka 2.16", "apache-kafka-java 4.1"
 	outage := func(length string, client fault.Retrying) *recording.Recording {
-		run := endedRun(cell.New("produce", cell.After, ended.LongOutage, "second", "outage "+length+" after produce"))
+		run := endedRun(cell.New("produce", cell.After, cell.LongOutage, "second", "outage "+length+" after produce"))
 		run.Outlasted = &client
 		return run
 	}

@@ -7,9 +7,9 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare/naming"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare/phrase"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 )
 
 // This file finds the processes, topics and tables that a sweep has not tested. No cell can break there, so a pass names them.
@@ -24,7 +24,7 @@ func (all Remedies) with(phrase, remedy string) string {
 }
 
 // untestedProcesses returns a phrase for each process that no fault is aimed at. all has the trials that --only and --shard leave out, too.
-func untestedProcesses(s *spec.Spec, all []cell.Trial, remedies Remedies) (phrases []string) {
+func untestedProcesses(s *spec.Spec, all []trial.Trial, remedies Remedies) (phrases []string) {
 	remedy := "add input that gives it work"
 	if !isGiven(s, "--dependency") {
 		remedy += ", and name its database or API with --dependency"
@@ -34,8 +34,8 @@ func untestedProcesses(s *spec.Spec, all []cell.Trial, remedies Remedies) (phras
 		return nil
 	}
 	for _, name := range names {
-		isOwn := func(t cell.Trial) bool { return t.Process == name && t.API != spec.RegistryVariable } // any process may ask the registry
-		isAtWork := func(t cell.Trial) bool { return isOwn(t) && t.Point.Requests+t.Point.Dependency != "" }
+		isOwn := func(t trial.Trial) bool { return t.Process == name && t.API != spec.RegistryVariable } // any process may ask the registry
+		isAtWork := func(t trial.Trial) bool { return isOwn(t) && t.Point.Requests+t.Point.Dependency != "" }
 		if !slices.ContainsFunc(all, isOwn) {
 			phrases = append(phrases, remedies.with(name+" got no cell", remedy))
 		} else if !slices.ContainsFunc(all, isAtWork) {
@@ -95,7 +95,7 @@ func (u *TopicUse) Watch(next func(*recording.Recording)) func(*recording.Record
 
 // untested returns the topics that are read or declared and got no record, not even in a cell. A topic that gets one only with a fault is for
 // failures, whatever its name. Of the others only a name can tell that, and only if records flow somewhere else.
-func (u *TopicUse) untested(b *baseline.Baseline, remedies Remedies) (phrases []string, left []cell.Untried) {
+func (u *TopicUse) untested(b *baseline.Baseline, remedies Remedies) (phrases []string, left []trial.Untried) {
 	hasFlow := b.Profile.Records > 0 || len(b.Survey.Written) > 0
 	var empty, spare []string
 	for _, topic := range b.Survey.Unused {
@@ -121,7 +121,7 @@ func (u *TopicUse) untested(b *baseline.Baseline, remedies Remedies) (phrases []
 		phrases = append(phrases, "nothing is judged in "+phrase.PlaceList(b.Unjudged))
 	}
 	if spare != nil {
-		left = cell.NotTried(phrase.TopicList(spare), "no run writes there, and the name suggests failures or retries", "")
+		left = trial.NotTried(phrase.TopicList(spare), "no run writes there, and the name suggests failures or retries", "")
 	}
 	return phrases, left
 }

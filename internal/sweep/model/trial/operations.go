@@ -1,9 +1,9 @@
-package cell
+package trial
 
 import (
 	"fmt"
 
-	"github.com/fencepostmq/fencepost/internal/ended"
+	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
@@ -16,7 +16,7 @@ const MaxOperations = 20
 const maxNamed = 50
 
 // OperationName returns the name of an operation that is not the first of its route, such as POST-graphql@2.
-func OperationName(route string, number int) string { return fmt.Sprint(route, ended.KindSign, number) }
+func OperationName(route string, number int) string { return fmt.Sprint(route, cell.KindSign, number) }
 
 // OperationsLeftOut names the operations beyond that limit.
 func (pr *Profile) OperationsLeftOut() []Untried {

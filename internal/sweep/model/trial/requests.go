@@ -1,11 +1,11 @@
-package cell
+package trial
 
 import (
 	"fmt"
 	"slices"
 	"strings"
 
-	"github.com/fencepostmq/fencepost/internal/ended"
+	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare/naming"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trace"
@@ -48,14 +48,14 @@ func (r *RequestProfile) FirstWrite(acts []trace.Act, run string, chosen func(i 
 			return other.Instance != act.Instance || other.Topic != act.Topic || act.Topic == "" && (other.Text != act.Text || other.Writes != act.Writes)
 		}))
 		if act.Topic != "" {
-			return &Point{Phase: Before, Requests: ProducesTo(naming.PlainName(act.Topic, run)) + ended.Position{Nth: earlier + 1}.Condition()}
+			return &Point{Phase: cell.Before, Requests: ProducesTo(naming.PlainName(act.Topic, run)) + cell.Position{Nth: earlier + 1}.Condition()}
 		}
 		for _, c := range r.Calls {
 			points := slices.DeleteFunc(slices.Clone(c.Points), func(p dependency.Point) bool {
 				return !p.Writes || p.Text != act.Text || p.Instance != 0 && p.Instance != act.Instance
 			})
 			if earlier < len(points) && c.Dependency == act.Dependency {
-				return &Point{Dependency: c.Dependency, Phase: Before, Call: points[earlier]}
+				return &Point{Dependency: c.Dependency, Phase: cell.Before, Call: points[earlier]}
 			}
 		}
 	}
@@ -104,16 +104,16 @@ func (r *RequestProfile) Trial(position string, h Hit, at Point) Trial {
 	if at.Requests != "" {
 		at.Requests += h.conditions
 	}
-	t := Trial{Cell: New(api, h.phase, h.fault, position, at.Rule(h.action)), Point: at, Action: h.action, RequestIndex: r.Index}
+	t := Trial{Cell: cell.New(api, h.phase, h.fault, position, at.Rule(h.action)), Point: at, Action: h.action, RequestIndex: r.Index}
 	t.Request = r.Label
 	return t
 }
 
 // Named returns a trial with another API and phase in its name.
 func (t Trial) Named(api, phase string) Trial {
-	cell := New(api, phase, t.Fault, t.Position, t.Rule)
-	cell.Request = t.Request
-	t.Cell = cell
+	c := cell.New(api, phase, t.Fault, t.Position, t.Rule)
+	c.Request = t.Request
+	t.Cell = c
 	return t
 }
 
@@ -157,13 +157,13 @@ func AtProduce(h Hit) func(*Profile) ([]Trial, []Untried) {
 
 // HitWork returns a cell that holds the first write of a consumer.
 func (pr *Profile) HitWork(what, fault string) ([]Trial, []Untried) {
-	if pr.Process.FirstWork == nil && pr.AtCalls(After, "", "", func(_ *Calls, p dependency.Point) bool { return p.Writes }) != nil {
+	if pr.Process.FirstWork == nil && pr.AtCalls(cell.After, "", "", func(_ *Calls, p dependency.Point) bool { return p.Writes }) != nil {
 		return nil, NotTried(what+pr.OfProcess(), "it writes before the response, so its consumer cannot be told from its handler", "")
 	}
 	if pr.Process.FirstWork == nil {
 		return nil, pr.WhyNoHold(what + pr.OfProcess())
 	}
-	return []Trial{pr.Request.Trial(pr.Request.Route, Hit{Before, fault, Hold, ""}, *pr.Process.FirstWork).Named("fetch", After)}, nil
+	return []Trial{pr.Request.Trial(pr.Request.Route, Hit{cell.Before, fault, Hold, ""}, *pr.Process.FirstWork).Named("fetch", cell.After)}, nil
 }
 
 // OfProcess returns words that name the process of a profile, or "".

@@ -1,4 +1,4 @@
-package cell
+package trial
 
 // The faults in which two requests overlap.
 const (

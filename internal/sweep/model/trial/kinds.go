@@ -1,4 +1,4 @@
-package cell
+package trial
 
 import (
 	"fmt"
@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/fencepostmq/fencepost/internal/ended"
+	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
 )
@@ -118,7 +118,7 @@ func (k *Kind) HasStepsOf(other *Kind, instance int) bool {
 
 // At returns a trial that is aimed at a record. name is that of Kind.
 func (t Trial) At(name string, record int) Trial {
-	t.Position, t.Kind, t.Record, t.AtLaunch = t.Position+ended.KindSign+name, name, record, false
+	t.Position, t.Kind, t.Record, t.AtLaunch = t.Position+cell.KindSign+name, name, record, false
 	return t
 }
 
@@ -137,25 +137,13 @@ func (t Trial) For(record int) Trial {
 func (pr *Profile) AtStep(k *Kind, s Step, phase, fault string, action Action) Trial {
 	if s.Topic == "" {
 		point := Point{Dependency: s.Dependency, Phase: phase, Call: s.Point}
-		return Trial{Cell: New(s.Dependency, phase, fault, strconv.Itoa(s.Number), ""), Point: point, Action: action}.At(k.Name, k.Record)
+		return Trial{Cell: cell.New(s.Dependency, phase, fault, strconv.Itoa(s.Number), ""), Point: point, Action: action}.At(k.Name, k.Record)
 	}
-	at := ended.FirstRequest
+	at := cell.FirstRequest
 	if len(pr.Outputs) > 1 {
-		at.Name = ended.FirstIn + s.Topic
+		at.Name = cell.FirstIn + s.Topic
 	}
 	t := Target{"produce", TopicCondition([]string{s.Topic}) + FirstAttempt, 1}.Trial(phase, fault, action, at)
 	t.Point.Of = s.Of
 	return t.At(k.Name, k.Record)
-}
-
-// KindIn returns the name after the @ of a pattern or of a cell's name, or "".
-func KindIn(pattern string) string {
-	_, name, _ := strings.Cut(pattern, ended.KindSign)
-	return name
-}
-
-// WithoutKind returns a pattern, a name or a position of a service's cell up to its @.
-func WithoutKind(pattern string) string {
-	general, _, _ := strings.Cut(pattern, ended.KindSign)
-	return general
 }

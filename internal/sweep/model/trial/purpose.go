@@ -1,4 +1,4 @@
-package cell
+package trial
 
 // A Purpose is what a run is for.
 type Purpose string

@@ -1,4 +1,4 @@
-package ended
+package cell
 
 import "cmp"
 

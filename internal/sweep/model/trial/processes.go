@@ -1,4 +1,4 @@
-package cell
+package trial
 
 import (
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"

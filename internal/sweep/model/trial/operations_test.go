@@ -1,10 +1,14 @@
-package cell
+package trial
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/fencepostmq/fencepost/internal/cell"
+)
 
 func TestPatternsOfOperations(t *testing.T) {
-	at := func(position string) Cell {
-		c := New("DB", After, Kill, position, "")
+	at := func(position string) cell.Cell {
+		c := cell.New("DB", cell.After, cell.Kill, position, "")
 		c.Process, c.Request = "api", "POST /rpc (line 1)"
 		return c
 	}

@@ -1,4 +1,5 @@
-package cell
+// Package trial finds the places in a program at which a fault can happen. A trial is a cell with all that is needed to play it.
+package trial
 
 import (
 	"fmt"
@@ -7,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/fencepostmq/fencepost/internal/ended"
+	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/fault"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare/naming"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
@@ -17,7 +18,7 @@ import (
 
 // A Trial is a cell with what it takes to play it. Runs without faults and single runs are trials, too.
 type Trial struct {
-	Cell
+	cell.Cell
 	Purpose   Purpose
 	Point     Point
 	Action    Action
@@ -73,7 +74,7 @@ func Deselected(cells int, flags string) Untried {
 
 // Scripted returns a cell whose fault the script causes itself.
 func Scripted(api, phase, fault string) []Trial {
-	return []Trial{{Cell: New(api, phase, fault, First, "")}}
+	return []Trial{{Cell: cell.New(api, phase, fault, cell.First, "")}}
 }
 
 // A Target is the requests of one API that a fault may hit.
@@ -86,16 +87,16 @@ type Target struct {
 func NewTarget(api, conditions string, requests int) Target { return Target{api, conditions, requests} }
 
 // Trial returns the cell in which an action hits one of the requests.
-func (t Target) Trial(phase, fault string, action Action, at ended.Position) Trial {
+func (t Target) Trial(phase, fault string, action Action, at cell.Position) Trial {
 	point := Point{Phase: phase, Requests: t.Api + t.Conditions + at.Condition()}
-	return Trial{Cell: New(t.Api, phase, fault, at.Name, point.Rule(action)), Point: point, Action: action}
+	return Trial{Cell: cell.New(t.Api, phase, fault, at.Name, point.Rule(action)), Point: point, Action: action}
 }
 
 // AtNth returns a trial at the nth of the requests to the broker whose first it hits. It does not change a trial at a call.
 func (t Trial) AtNth(n int) Trial {
 	if t.Point.Requests != "" {
-		t.Point.Requests += ended.Position{Nth: n}.Condition()
-		t.Cell = New(t.API, t.Phase, t.Fault, t.Position, t.Point.Rule(t.Action))
+		t.Point.Requests += cell.Position{Nth: n}.Condition()
+		t.Cell = cell.New(t.API, t.Phase, t.Fault, t.Position, t.Point.Rule(t.Action))
 	}
 	return t
 }
@@ -103,7 +104,7 @@ func (t Trial) AtNth(n int) Trial {
 // Trials returns the cells for the first, the middle and the last request. The broker starts with their rules, unless the script has to feed
 // the leading records first.
 func (pr *Profile) Trials(t Target, phase, fault string, action Action) (all []Trial) {
-	for _, at := range ended.Positions(t.Requests) {
+	for _, at := range cell.Positions(t.Requests) {
 		trial := t.Trial(phase, fault, action, at)
 		trial.AtLaunch = pr.Leading == 0 || at.Nth > 1 || t.Api == "produce" || t.Api == "fetch"
 		all = append(all, trial)
@@ -144,7 +145,7 @@ const MaxOwnCells = 10
 func (pr *Profile) InEachTopic(fault string, action Action) (all []Trial) {
 	for _, topic := range pr.Outputs[:min(len(pr.Outputs), MaxOwnCells)] {
 		if len(pr.Outputs) > 1 {
-			t := Target{"produce", TopicCondition([]string{topic}) + " attempt=1", 1}.Trial(Before, fault, action, ended.Position{Name: ended.FirstIn + topic, Nth: 1})
+			t := Target{"produce", TopicCondition([]string{topic}) + " attempt=1", 1}.Trial(cell.Before, fault, action, cell.Position{Name: cell.FirstIn + topic, Nth: 1})
 			t.AtLaunch = true
 			all = append(all, t)
 		}
@@ -165,13 +166,13 @@ func TopicCondition(topics []string) string {
 func (pr *Profile) AtCalls(phase, fault string, action Action, chosen func(*Calls, dependency.Point) bool) (all []Trial) {
 	for i := range pr.Calls {
 		c := &pr.Calls[i]
-		if c.Dependency == spec.RegistryVariable && (action == Hold || action == Withhold || phase == After) {
+		if c.Dependency == spec.RegistryVariable && (action == Hold || action == Withhold || phase == cell.After) {
 			continue
 		}
 		for n, at := range c.Points {
 			if pr.makes(at) && chosen(c, at) {
 				point := Point{Dependency: c.Dependency, Phase: phase, Call: at}
-				all = append(all, Trial{Cell: New(c.Dependency, phase, fault, strconv.Itoa(n+1), ""), Point: point, Action: action})
+				all = append(all, Trial{Cell: cell.New(c.Dependency, phase, fault, strconv.Itoa(n+1), ""), Point: point, Action: action})
 			}
 		}
 	}
@@ -188,5 +189,5 @@ func HasWrite(points []dependency.Point) bool {
 
 // IsFirst reports whether the cell is not at a later request of its kind. The position of a call to a dependency is a number.
 func (t Trial) IsFirst() bool {
-	return t.Position != ended.Middle && t.Position != ended.Last && t.Position != Each
+	return t.Position != cell.Middle && t.Position != cell.Last && t.Position != cell.Each
 }

@@ -1,8 +1,9 @@
-package cell
+package trial
 
 import (
 	"strings"
 
+	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/ended"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare/naming"
 )
@@ -31,7 +32,7 @@ func (pr *Profile) sharedPartition() ended.SharedPartition {
 }
 
 // EndedTrials returns the trials for cells of the package ended. The broker starts with their rules.
-func EndedTrials(cells []Cell) (all []Trial) {
+func EndedTrials(cells []cell.Cell) (all []Trial) {
 	for _, c := range cells {
 		action, requests, _ := strings.Cut(c.Rule, " "+c.Phase+" ")
 		point := Point{Phase: c.Phase, Requests: requests, SeveralBatches: ended.NeedsSeveralBatches(c)}

@@ -1,9 +1,11 @@
-package cell
+package trial
 
 import (
 	"slices"
 	"strconv"
 
+	"github.com/fencepostmq/fencepost/internal/cell"
+	"github.com/fencepostmq/fencepost/internal/ended"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trace"
@@ -11,7 +13,7 @@ import (
 
 // A Profile is what a service or an application does without faults, as far as that decides which cells it has.
 type Profile struct {
-	Workload
+	ended.Workload
 	TxnCommits      int      // TxnOffsetCommit requests
 	Acknowledges    int      // requests of a share consumer with acknowledgements
 	Inputs, Outputs []string // topics
@@ -180,8 +182,8 @@ func (pr *Profile) CallsTo(name string) Calls {
 func (pr *Profile) RecordOf(name string) int { return pr.CallsTo(name).Record }
 
 // PointsOf returns the points of a cell's dependency, and the cell's number among them, or 0.
-func (pr *Profile) PointsOf(c Cell) ([]dependency.Point, int) {
-	n, _ := strconv.Atoi(WithoutKind(c.Position))
+func (pr *Profile) PointsOf(c cell.Cell) ([]dependency.Point, int) {
+	n, _ := strconv.Atoi(cell.WithoutKind(c.Position))
 	for _, calls := range pr.Calls {
 		if i := slices.IndexFunc(pr.Kinds, func(k Kind) bool { return k.Name == c.Kind }); i >= 0 && c.Kind != "" {
 			calls.Points = PointsAt(pr.Kinds[i].Steps, calls.Dependency)

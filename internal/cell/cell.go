@@ -1,7 +1,5 @@
-// Package ended has the cells and the judge of a program that ends, such as a producer that writes some records.
-//
-// The sweeps of a Go function need nothing else, and internal/sweep builds on it. It knows no processes and no databases.
-package ended
+// Package cell names the cases of every sweep: their faults, their positions and their outcomes.
+package cell
 
 import (
 	"cmp"
@@ -35,21 +33,6 @@ const (
 
 var Phases = []string{Before, After}
 
-// The faults.
-const (
-	Disconnect = "disconnect"
-	Drop       = "drop"
-	Retriable  = "retriable"
-	Fatal      = "fatal"
-	Delay      = "delay"
-	Crash      = "crash"
-	Lose       = "lose"
-	Move       = "move"
-	Outage     = "outage"
-
-	OnePartition = "one-partition"
-)
-
 // The positions of cells.
 const (
 	First  = "first"
@@ -60,14 +43,14 @@ const (
 	FirstIn = "first-in-" // before the name of a topic
 )
 
-// NewCell returns the cell with the four parts of a name, and a fault rule.
-func NewCell(api, phase, fault, position, rule string) Cell {
+// New returns the cell with the four parts of a name, and a fault rule.
+func New(api, phase, fault, position, rule string) Cell {
 	return Cell{API: api, Phase: phase, Fault: fault, Position: position, Rule: rule}.withDeprecated()
 }
 
 // WithFault returns the cell that has another fault in the same process, and at the same position. It has no rule.
 func (c Cell) WithFault(api, phase, fault string) Cell {
-	other := NewCell(api, phase, fault, c.Position, "")
+	other := New(api, phase, fault, c.Position, "")
 	other.Process, other.Request, other.Kind = c.Process, c.Request, c.Kind
 	return other
 }
@@ -165,12 +148,4 @@ func (c Cell) positionFor(pattern string) string {
 		route += KindSign + cmp.Or(number, "1")
 	}
 	return route + c.Position[len(operation):]
-}
-
-// Selects reports whether a cell matches one of only, or only is empty, and matches none of skip.
-func Selects(c Cell, only, skip []string) bool {
-	if len(only) > 0 && !slices.ContainsFunc(only, c.Matches) {
-		return false
-	}
-	return !slices.ContainsFunc(skip, func(pattern string) bool { return c.Matches(pattern) || MatchesPart(c, pattern) })
 }

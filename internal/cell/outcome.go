@@ -1,4 +1,4 @@
-package ended
+package cell
 
 import (
 	"strings"
@@ -13,12 +13,23 @@ type Outcome string
 const (
 	ExactlyOnce   Outcome = "exactly once"
 	Undecided     Outcome = "undecided" // the run cannot be judged
-	Lost          Outcome = "lost"      // if the outputs are compared
 	InDoubt       Outcome = "in doubt"  // with --strict
 	ProgramFailed Outcome = "program failed"
 	Hung          Outcome = "hung"
 	NotReached    Outcome = "not reached"
 	CouldNotRun   Outcome = "could not run"
+)
+
+// The outcomes of a program whose outputs are compared. The first four are also values of compare.Kind.
+const (
+	Lost       Outcome = "lost"
+	Unexpected Outcome = "not expected"
+	WrongValue Outcome = "wrong value"
+	Moved      Outcome = "moved"
+	HalfDone   Outcome = "half done" // a request without a good response has only some of its effects
+	GivenUp    Outcome = "given up"  // the application has recorded that a request has failed
+	Blocked    Outcome = "blocked"   // by a bad record
+	Stalled    Outcome = "stalled"
 )
 
 // The outcomes of OutcomeOfKind that a judge needs by name.
@@ -34,8 +45,13 @@ const (
 // OutcomeOfKind returns the outcome of a cell whose worst finding has this kind.
 func OutcomeOfKind(k verdict.Kind) Outcome { return Outcome(strings.ReplaceAll(string(k), "_", " ")) }
 
-// OutcomeNames lists the outcomes of a verdict, and then some others.
-func OutcomeNames(others ...Outcome) []string {
+// OutcomeNames lists all outcomes.
+func OutcomeNames() []string {
+	return VerdictOutcomesAnd(Lost, HalfDone, Unexpected, WrongValue, Moved, GivenUp, Blocked, Undecided, InDoubt, Stalled, ProgramFailed, Hung, NotReached, CouldNotRun)
+}
+
+// VerdictOutcomesAnd lists the outcomes of a verdict, and then some others.
+func VerdictOutcomesAnd(others ...Outcome) []string {
 	all := []string{string(ExactlyOnce)}
 	for _, k := range verdict.Kinds {
 		all = append(all, string(OutcomeOfKind(k)))

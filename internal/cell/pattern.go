@@ -3,8 +3,6 @@ package cell
 import (
 	"strconv"
 	"strings"
-
-	"github.com/fencepostmq/fencepost/internal/ended"
 )
 
 // AtAnyCall returns the name of a cell without the number of its call. That pattern still matches after a fix has shifted the numbers,
@@ -21,7 +19,7 @@ func AtAnyCall(c Cell) string {
 	}
 	pattern := strings.TrimSuffix(c.Name(), "/"+c.Position)
 	if c.Kind != "" {
-		pattern += ended.KindSign + c.Kind
+		pattern += KindSign + c.Kind
 	}
 	return pattern
 }
@@ -29,4 +27,16 @@ func AtAnyCall(c Cell) string {
 func isNumber(s string) bool {
 	_, err := strconv.Atoi(s)
 	return err == nil
+}
+
+// KindIn returns the name after the @ of a pattern or of a cell's name, or "".
+func KindIn(pattern string) string {
+	_, name, _ := strings.Cut(pattern, KindSign)
+	return name
+}
+
+// WithoutKind returns a pattern, a name or a position of a service's cell up to its @.
+func WithoutKind(pattern string) string {
+	general, _, _ := strings.Cut(pattern, KindSign)
+	return general
 }
