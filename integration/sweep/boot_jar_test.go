@@ -21,7 +21,7 @@ import (
 // javaStandIn writes down each of its starts. It stands in for a JVM that can fail on demand; examples/billing/spring has a real Boot jar.
 const javaStandIn = `#!/bin/sh -e
 log=$(dirname "$0")/starts
-produce() { echo "$1" | %s -P -E -b "$KAFKA_BOOTSTRAP_SERVERS" -t orders -X enable.idempotence=true; }
+produce() { echo "$1" | %s -P -E -b "$KAFKA_BOOTSTRAP_SERVERS" -t orders -X enable.idempotence=${idempotence:-true}; }
 case "$*" in
   -Djarmode=tools*) echo tool >>"$log"; cp "$3" "$6"; %s; exit ;;
   */jar-*) echo extracted >>"$log"; %s ;;
@@ -38,13 +38,15 @@ func TestBootJar(t *testing.T) {
 		launcher, tool, extracted string
 		starts, says              string
 	}{
-		"unasked":             {starts: "tool given extracted extracted"},
-		"with two runs":       {flags: []string{"--env", "A=b", "--parallel", "1"}, starts: "tool given extracted extracted"},
-		"--plain-starts":      {flags: []string{"--plain-starts"}, starts: "given given"},
-		"another launcher":    {launcher: "PropertiesLauncher", starts: "given given"},
-		"the tool fails":      {tool: "false", starts: "tool given given"},
-		"the program fails":   {extracted: "false", starts: "tool given extracted given given", says: again},
-		"the program differs": {extracted: "produce b", starts: "tool given extracted given given", says: again},
+		"unasked":                           {starts: "tool given extracted extracted"},
+		"with two runs":                     {flags: []string{"--env", "A=b", "--parallel", "1"}, starts: "tool given extracted extracted"},
+		"--plain-starts":                    {flags: []string{"--plain-starts"}, starts: "given given"},
+		"another launcher":                  {launcher: "PropertiesLauncher", starts: "given given"},
+		"the tool fails":                    {tool: "false", starts: "tool given given"},
+		"the program fails":                 {extracted: "false", starts: "tool given extracted given given", says: again},
+		"a file beside the jar":             {extracted: `test -f "$(dirname "$2")/java"`, starts: "tool given extracted extracted"},
+		"only a fault shows the difference": {extracted: "idempotence=false", starts: "tool given extracted extracted given given given", says: again},
+		"the program differs":               {extracted: "produce b", starts: "tool given extracted given given", says: again},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

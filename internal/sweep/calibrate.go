@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"sync"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
@@ -112,28 +111,6 @@ func (c calibrator) playToEnd(ctx context.Context) (a, b *recording.Recording, e
 	b, err = c.play(ctx, play.EndsWithoutFaults, trial.Trial{})
 	return a, b, err
 }
-
-// compareExtracted counts the records of a program that ends, because its outputs may not be compared.
-func (c calibrator) compareExtracted(ctx context.Context, given, extracted *recording.Recording) (err error) {
-	if extracted == given {
-		extracted, err = c.play(ctx, play.EndsWithoutFaults, trial.Trial{})
-	}
-	if err == nil && !maps.Equal(given.Survey.Workload.Records, extracted.Survey.Workload.Records) {
-		return errors.New("the extracted jar writes another number of records")
-	}
-	return err
-}
-
-// withCommand returns a calibrator for the first runs. They keep the user's command, so that a run with an extracted jar has to agree with them.
-func (c calibrator) withCommand() calibrator {
-	c.at.KeepsCommand = c.checksJars
-	return c
-}
-
-// A commandError is from a run with the user's command.
-type commandError struct{ error }
-
-func (e commandError) Unwrap() error { return e.error }
 
 func (c calibrator) play(ctx context.Context, script *play.Script, t trial.Trial) (_ *recording.Recording, err error) {
 	defer func() {

@@ -44,6 +44,9 @@ func (s *session) calibrateTuned(ctx context.Context) (b *baseline.Baseline, err
 		s.tuning.Close()                    // that of runs which a hold has ended
 		s.tuning, _ = stage.NewTuning(true) // without a directory for it, starts are plain
 	}
+	if s.keepsJars && s.tuning != nil {
+		s.tuning.DropExtractedJars()
+	}
 	for {
 		s.checksJars = true
 		b, err = s.calibrate(ctx)
@@ -56,7 +59,7 @@ func (s *session) calibrateTuned(ctx context.Context) (b *baseline.Baseline, err
 		}
 		if s.tuning.HasExtractedJar() && mayBeDueToExtraction(err) {
 			s.tuning.DropExtractedJars()
-			s.notice("a run with the extracted Spring Boot jar has failed or differs, so the sweep begins again with your command" + plainStartsHint)
+			s.notice(extractionDiffers)
 			continue
 		}
 		dropped := s.tuning.Retreat()
@@ -65,12 +68,6 @@ func (s *session) calibrateTuned(ctx context.Context) (b *baseline.Baseline, err
 		}
 		s.notice("a JVM has failed, so the sweep begins again without " + dropped + plainStartsHint)
 	}
-}
-
-func mayBeDueToExtraction(err error) bool {
-	_, isOfCommand := errors.AsType[commandError](err)
-	_, isOfBoth := errors.AsType[baseline.NoEffectError](err)
-	return !isOfCommand && !isOfBoth
 }
 
 const plainStartsHint = "; --plain-starts saves this attempt"

@@ -45,7 +45,7 @@ func (s *session) playCells(b *baseline.Baseline, trials []trial.Trial, earlier 
 	s.runner.SetLimit(parallel)
 	cells := s.newScheduler(s.ctx, b, parallel, gap)
 	defer cells.stop() // no cell needs the runs that still go on
-	cells.excused = result.Excuses{Allowed: slices.Concat(o.Allow, result.AllowedBy(earlier)), Skipped: o.Skip, Known: result.KnownBugs(earlier)}
+	cells.excused = o.excuses(earlier)
 	s.head.takeOver(cells, trials)
 	cells.done = func(c *result.CellResult) {
 		if c.Fault == cell.Replay {
@@ -84,6 +84,10 @@ func (s *session) playCells(b *baseline.Baseline, trials []trial.Trial, earlier 
 	}
 	r.FailedFast = s.ctx.Err() == nil && len(r.NotRun) > 0
 	return trials
+}
+
+func (o *Options) excuses(earlier *result.Result) result.Excuses {
+	return result.Excuses{Allowed: slices.Concat(o.Allow, result.AllowedBy(earlier)), Skipped: o.Skip, Known: result.KnownBugs(earlier)}
 }
 
 // runAgain runs the trials with some indexes once more, and adds those runs to their cells.

@@ -25,6 +25,7 @@ type session struct {
 	runner      *runner.Runner
 	beginsEarly bool       // the runs without faults may have a head start
 	checksJars  bool       // see calibrator.withCommand
+	keepsJars   bool       // see errOnlyExtractedBreaks
 	head        *headStart // the last one, or nil
 
 	mu   sync.Mutex

@@ -9,6 +9,7 @@ package sweep
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -115,7 +116,7 @@ func Run(ctx context.Context, o Options) (*result.Result, error) {
 	return r, err
 }
 
-// run takes the steps of a sweep: learn, plan, play, explain and conclude.
+// run sweeps in a session, which watches the real data from the first run to the last.
 func run(ctx context.Context, o Options, r *result.Result) (err error) {
 	if err := o.check(); err != nil {
 		return err
@@ -145,6 +146,20 @@ func run(ctx context.Context, o Options, r *result.Result) (err error) {
 	defer s.reportRealData(r)
 	defer func() { err = cmp.Or(s.endRuns(ctx), err) }()
 
+	empty := *r
+	if err := s.sweep(began, earlier, &topics, r); !errors.Is(err, errOnlyExtractedBreaks) {
+		return err
+	}
+	s.notice(extractionDiffers)
+	s.runner.AwaitIdle()
+	s.runner.SetLimit(cmp.Or(o.fixedParallel(s.spec), learningRuns))
+	s.keepsJars, *r = true, empty
+	return s.sweep(began, earlier, &topics, r)
+}
+
+// sweep takes the steps: learn, plan, play, explain and conclude.
+func (s *session) sweep(began time.Time, earlier *result.Result, topics *result.TopicUse, r *result.Result) error {
+	o := &s.options
 	b, err := s.learn(s.ctx)
 	if err != nil {
 		return err
@@ -162,13 +177,16 @@ func run(ctx context.Context, o Options, r *result.Result) (err error) {
 	} else {
 		trials = s.playCells(b, trials, earlier, r)
 	}
+	if s.breaksOnlyExtracted(b, trials, earlier, r.Cells) {
+		return errOnlyExtractedBreaks
+	}
 	if s.ctx.Err() == nil {
 		explain(r.Cells, trials, b, s.playExperiments(b))
 	}
 	if earlier != nil && !o.List {
 		r.CompareWith(earlier, o.Earlier, o.cellNames(b), s.ctx.Err() == nil && len(r.NotRun) == 0)
 	}
-	o.conclude(r, b, trials, left, &topics)
+	o.conclude(r, b, trials, left, topics)
 	return nil
 }
 

@@ -148,7 +148,8 @@ func (c jarCommand) extract(ctx context.Context, start process.Command, parent s
 	}
 	ctx, cancel := context.WithTimeout(ctx, commandTimeout)
 	defer cancel()
-	start.Args = c.argsOf(slices.Concat(c.words[:c.java+1], []string{"-Djarmode=tools", "-jar", c.file(), "extract", "--destination", dir}))
+	tool := []string{"-Djarmode=tools", "-jar", c.file(), "extract", "--destination", dir, "--libraries", "fencepost-lib"}
+	start.Args = c.argsOf(slices.Concat(c.words[:c.java+1], tool))
 	start.Env, start.Stdout, start.Stderr = append(slices.Clone(start.Env), javaVariable+"="+quickCompiler), io.Discard, io.Discard
 	if code, err := start.Run(ctx); err != nil || code != 0 {
 		return ""
@@ -157,7 +158,28 @@ func (c jarCommand) extract(ctx context.Context, start process.Command, parent s
 	if len(jars) != 1 || c.shell != nil && text.NeedsShellQuotes(jars[0]) {
 		return ""
 	}
+	if linkNeighbours(path, dir) != nil {
+		return ""
+	}
 	return jars[0]
+}
+
+// linkNeighbours links the files beside a jar into dir, because a program may look for its settings there.
+func linkNeighbours(jar, dir string) error {
+	jar, err := filepath.Abs(jar)
+	if err != nil {
+		return err
+	}
+	if jar, err = filepath.EvalSymlinks(jar); err != nil {
+		return err
+	}
+	entries, err := os.ReadDir(filepath.Dir(jar))
+	for _, entry := range entries {
+		if name := entry.Name(); err == nil && name != filepath.Base(jar) {
+			err = os.Symlink(filepath.Join(filepath.Dir(jar), name), filepath.Join(dir, name))
+		}
+	}
+	return err
 }
 
 // bootLauncher is the usual one from Boot 3.2 on. An older launcher may ignore jarmode, and start the program.

@@ -1,0 +1,67 @@
+package sweep
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
+	"github.com/fencepostmq/fencepost/internal/sweep/play"
+	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
+)
+
+// This file checks that an extracted Spring Boot jar behaves like the user's command.
+
+const extractionDiffers = "a run with the extracted Spring Boot jar has failed or differs, so the sweep begins again with your command" + plainStartsHint
+
+// errOnlyExtractedBreaks ends a sweep that has to begin again with the user's command.
+var errOnlyExtractedBreaks = errors.New("a cell breaks only with the extracted jar")
+
+// withCommand returns a calibrator for the first runs. They keep the user's command, so that a run with an extracted jar has to agree with them.
+func (c calibrator) withCommand() calibrator {
+	c.at.KeepsCommand = c.checksJars
+	return c
+}
+
+// A commandError is from a run with the user's command.
+type commandError struct{ error }
+
+func (e commandError) Unwrap() error { return e.error }
+
+func mayBeDueToExtraction(err error) bool {
+	_, isOfCommand := errors.AsType[commandError](err)
+	_, isOfBoth := errors.AsType[baseline.NoEffectError](err)
+	return !isOfCommand && !isOfBoth
+}
+
+// compareExtracted counts the records of a program that ends, because its outputs may not be compared.
+func (c calibrator) compareExtracted(ctx context.Context, given, extracted *recording.Recording) (err error) {
+	if extracted == given {
+		extracted, err = c.play(ctx, play.EndsWithoutFaults, trial.Trial{})
+	}
+	if err == nil && !maps.Equal(given.Survey.Workload.Records, extracted.Survey.Workload.Records) {
+		return errors.New("the extracted jar writes another number of records")
+	}
+	return err
+}
+
+// breaksOnlyExtracted plays one broken cell with the user's command. A program may find a setting by the path of its jar, such as
+// idempotence, and no run without faults shows the lack of that.
+func (s *session) breaksOnlyExtracted(b *baseline.Baseline, trials []trial.Trial, earlier *result.Result, cells []result.CellResult) bool {
+	broken := slices.IndexFunc(cells, func(c result.CellResult) bool { return c.IsConfirmed() })
+	if broken < 0 {
+		broken = slices.IndexFunc(cells, func(c result.CellResult) bool { return c.Breaks })
+	}
+	if broken < 0 || !s.tuning.HasExtractedJar() || s.ctx.Err() != nil {
+		return false
+	}
+	t := trials[slices.IndexFunc(trials, func(t trial.Trial) bool { return t.Name() == cells[broken].Name() })]
+	s.notice("running " + t.Name() + " again, with the jar as you have built it")
+	given := s.newScheduler(s.ctx, b, 1, 0)
+	defer given.stop()
+	given.at.KeepsCommand, given.excused, given.times = true, s.options.excuses(earlier), 1
+	return !given.runCell(given.ctx, t).Breaks && s.ctx.Err() == nil
+}
