@@ -40,4 +40,4 @@ jobs:
         with: { python-version: "3.11" }
       - uses: mamba-org/setup-micromamba@v2
       - run: .ci/run install
-      - run: .ci/full "$STEP"
+      - run: .ci/full "$STEP" || { [ $? -eq 77 ] && echo "::warning::$STEP has not run, because this machine cannot run it"; }
