@@ -101,8 +101,12 @@ func TestDependencyLateLoader(t *testing.T) {
 	for _, c := range r.Cells {
 		hit[strings.Fields(c.Call)[0]] = c.Outcome
 	}
-	if hit["INSERT"] != cell.Lost || hit["UPDATE"] != cell.ExactlyOnce || r.Untested != nil {
-		t.Errorf("the kills have %v, and %q is untested", hit, r.Untested)
+	if hit["INSERT"] != cell.Lost || hit["UPDATE"] != cell.ExactlyOnce {
+		t.Errorf("the kills have %v", hit)
+	}
+	// No record updates the accounts alone, so no snapshot can show a loss there that a later record repairs.
+	if len(r.Untested) != 1 || !strings.Contains(r.Untested[0], `may hide a loss in table "accounts"`) {
+		t.Errorf("%q is untested", r.Untested)
 	}
 }
 
