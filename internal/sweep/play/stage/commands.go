@@ -182,6 +182,8 @@ func (c *Commands) close() {
 		ctx, cancel := context.WithTimeout(context.Background(), helperGrace)
 		defer cancel()
 		c.machine.EndTagged(ctx, runTag(c.config.Name))
+	} else {
+		process.LeaveTagged(runTag(c.config.Name))
 	}
 	c.gate.Close()
 	for _, port := range c.Variables.ports {

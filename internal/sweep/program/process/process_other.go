@@ -44,6 +44,9 @@ func watchTag(string) {}
 // EndTagged does nothing, because only Linux finds processes by their environment.
 func EndTagged(context.Context, string) {}
 
+// LeaveTagged does nothing either.
+func LeaveTagged(string) {}
+
 func exitCodeOf(state *os.ProcessState) int { return state.ExitCode() }
 
 func usageOf(state *os.ProcessState) Usage { return Usage{CPU: state.UserTime() + state.SystemTime()} }

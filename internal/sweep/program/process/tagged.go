@@ -41,6 +41,17 @@ func releaseTag(tag string) {
 	delete(tagWatchers.byTag, tag)
 }
 
+func tagged(tag string) *family {
+	return &family{unrelated: olderThan(tag), selects: func(m member) bool { return m.pid != os.Getpid() && hasEntry(m.pid, tag) }}
+}
+
+// LeaveTagged replaces EndTagged if daemons may live as long as this process. It ends the watcher of a tag that no process has.
+func LeaveTagged(tag string) {
+	if !cheapScan || tagged(tag).empty() {
+		releaseTag(tag)
+	}
+}
+
 // EndTagged sends SIGTERM to all processes that have an entry such as NAME=value in their environment. It returns
 // when they and their children have ended, and kills them when ctx ends.
 //
@@ -50,7 +61,7 @@ func EndTagged(ctx context.Context, tag string) {
 	if tag == "" || !cheapScan {
 		return
 	}
-	f := &family{unrelated: olderThan(tag), selects: func(m member) bool { return m.pid != os.Getpid() && hasEntry(m.pid, tag) }}
+	f := tagged(tag)
 	for _, m := range f.keep() {
 		if f.selects(m) {
 			m.signal(syscall.SIGTERM)

@@ -103,6 +103,9 @@ func TestEndTagged(t *testing.T) {
 	}
 	tag := "TEST_RUN=" + rand.Text()
 	polite, other := daemon(tag, "echo ended >&3; exit"), daemon(tag+"2", "")
+	if LeaveTagged(tag); tagWatchers.byTag[tag].watcher == nil {
+		t.Error("a daemon has lost its watcher")
+	}
 	EndTagged(t.Context(), tag)
 	if rest, _ := io.ReadAll(polite); string(rest) != "ended\n" {
 		t.Errorf("the daemon wrote %q", rest)
