@@ -26,7 +26,7 @@ func longOutageCells(w Workload, length time.Duration) (cells []cell.Cell) {
 		if produces == 0 {
 			continue
 		}
-		at := cell.Position{second, 2}
+		at := cell.Position{Name: second, Nth: 2}
 		if produces == 1 {
 			at = cell.FirstRequest
 		}
