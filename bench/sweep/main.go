@@ -52,7 +52,8 @@ func main() {
 }
 
 func run() error {
-	if (*quick || *boot) && (*server == "" || *earlier == "") {
+	comparesBuilds, lacksFlag := *quick || *boot, *server == "" || *earlier == ""
+	if comparesBuilds && lacksFlag {
 		return errors.New("-quick and -boot need -shop and -earlier")
 	}
 	dir, err := os.MkdirTemp("", "fencepost-bench-")

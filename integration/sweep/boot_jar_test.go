@@ -18,7 +18,8 @@ import (
 	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
 )
 
-// javaStandIn writes down each of its starts. It stands in for a JVM that can fail on demand; examples/billing/spring has a real Boot jar.
+// javaStandIn is a script that replaces java. It logs each start, and a test case can make it fail.
+// examples/billing/spring has a real Boot jar.
 const javaStandIn = `#!/bin/sh -e
 log=$(dirname "$0")/starts
 produce() { echo "$1" | %s -P -E -b "$KAFKA_BOOTSTRAP_SERVERS" -t orders -X enable.idempotence=${idempotence:-true}; }

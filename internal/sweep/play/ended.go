@@ -54,7 +54,8 @@ func (p *Player) runToEnd() {
 		return
 	}
 	s.Reader.Reap()
-	if p.Rec.ExitCode = s.Reader.ExitCode(); p.Spec.Compares() || !s.Kafka.Server.Journal.Criteria().Identity.Empty() {
+	p.Rec.ExitCode = s.Reader.ExitCode()
+	if p.Spec.Compares() || !s.Kafka.Server.Journal.Criteria().Identity.Empty() {
 		p.lookLast()
 	} else {
 		p.broker.Finish(s.Context())

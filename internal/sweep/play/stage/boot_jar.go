@@ -80,7 +80,7 @@ func (t *Tuning) DropExtractedJars() {
 
 // A jarCommand is a plain "java [OPTIONS] -jar FILE ...", as a list of arguments or as a shell line.
 type jarCommand struct {
-	shell     []string // precedes the line; nil if there is none
+	shell     []string // such as sh -c; nil unless the command is a shell line
 	words     []string
 	java, jar int // indexes of words
 }
@@ -155,7 +155,10 @@ func (c jarCommand) extract(ctx context.Context, start process.Command, parent s
 		return ""
 	}
 	jars, _ := filepath.Glob(filepath.Join(dir, "*.jar")) // for a symbolic link, it has the name of the target
-	if len(jars) != 1 || c.shell != nil && text.NeedsShellQuotes(jars[0]) {
+	if len(jars) != 1 {
+		return ""
+	}
+	if c.shell != nil && text.NeedsShellQuotes(jars[0]) {
 		return ""
 	}
 	if linkNeighbours(path, dir) != nil {

@@ -42,9 +42,9 @@ type Tuning struct {
 	mu           sync.Mutex
 	isOff        bool
 	extracts     bool              // starts may extract a jar
-	jars         map[string]string // the extracted one for each of the user's, or "" if there is none
-	asked        int               // for so many archives
-	hasDirectory bool              // in a class path
+	jars         map[string]string // from the path of a user's jar to its extracted jar; "" if it cannot be extracted
+	asked        int               // the number of archives that starts were asked to write
+	hasDirectory bool              // a JVM has printed directoryError
 	records      bool              // starts may write an archive
 	claimed      map[string]bool   // the processes of which a start has been asked for an archive
 	archives     map[string]string // the complete ones, by process
