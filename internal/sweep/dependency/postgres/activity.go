@@ -12,12 +12,17 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency/database"
 )
 
-const activityQuery = `
+var activityQuery = `
 SELECT coalesce((to_jsonb(d) ->> 'sessions')::bigint, -1), d.tup_inserted + d.tup_updated + d.tup_deleted,
 	a.pid, a.datid = d.datid, a.application_name, a.client_port, a.query ~* '^\s*(insert|update|delete|merge|truncate)\M', inet_client_port()
 FROM pg_stat_database d LEFT JOIN pg_stat_activity a ON a.usesysid IS NOT NULL AND coalesce(a.backend_type, 'client backend') = 'client backend'
-	AND a.datname !~ '^` + database.IDPattern + `_[0-9]+$' AND a.application_name !~ '^` + database.IDPattern + `$'
+	AND NOT ` + startsWithID("a.datname") + ` AND NOT ` + startsWithID("a.application_name") + `
 WHERE d.datname = $1 ORDER BY 4 DESC, 3 LIMIT $2`
+
+// startsWithID returns the condition that a column starts with database.IDPattern. The regular expression would take most of a query's time.
+func startsWithID(column string) string {
+	return "rtrim(rpad(" + column + ", 22), '0123456789abcdef') = 'fencepost_'"
+}
 
 // An Observer looks at the user's database. One goroutine uses it.
 type Observer struct {
