@@ -6,6 +6,7 @@ import (
 	"errors"
 	"os"
 	"os/exec"
+	"os/signal"
 	"path/filepath"
 	"regexp"
 	"testing"
@@ -16,9 +17,13 @@ func TestResumableSteps(t *testing.T) {
 source .ci/resumable
 step_mended() { test -e mended; true; }
 step_once() { mkdir once; }
+step_stopped() { test ! -e stop || { kill -INT $$; false; }; }
 step_impossible() { echo 'skipped: no engine'; exit 77; }
 run_resumable "$@"
 `
+	// In the background of a script SIGINT is ignored. Without a handler here, bash would inherit that and could not trap it.
+	_, stop := signal.NotifyContext(t.Context(), os.Interrupt)
+	defer stop()
 	dir := t.TempDir()
 	ci := filepath.Join(dir, ".ci")
 	if err := errors.Join(os.CopyFS(ci, os.DirFS("../../../.ci")), os.WriteFile(filepath.Join(ci, "some"), []byte(script), 0o600)); err != nil {
@@ -28,10 +33,11 @@ run_resumable "$@"
 		line, table string
 		code        int
 	}{
-		{"bash .ci/some", `failed +mended .*mended.log\npassed +once .*\nnot run +impossible .* no engine`, 1},
-		{"touch mended; bash .ci/some --resume", `passed +mended .*\npassed +once .*\nnot run +impossible .*`, 77},
+		{"bash .ci/some", `failed +mended .*mended.log\npassed +once .*\npassed +stopped .*\nnot run +impossible .* no engine`, 1},
+		{"touch mended; bash .ci/some --resume", `passed +mended .*\npassed +once .*\npassed +stopped .*\nnot run +impossible .*`, 77},
 		{"bash .ci/some mended", `passed +mended .*`, 0},
 		{"bash .ci/some once", `failed +once .*`, 1},
+		{"touch stop; bash .ci/some stopped mended", `not run +stopped .* interrupted\nnot run +mended .* not begun`, 77},
 	} {
 		cmd := exec.Command("sh", "-c", c.line)
 		cmd.Dir = dir
