@@ -115,7 +115,8 @@ func doubtAbout(short *shortfall.Shortfall, fate shortfall.Fate, f compare.Findi
 		}
 		return waitsIn(short.BehindIn, flags.Wait)
 	case shortfall.InBatch: // such as the last 2 of 12 records, if the program writes batches of 5
-		if isCompleted {
+		stopsAtBadRecord := goal == pace.PastBadRecord && writesLoneRecord(r, f.Sink)
+		if isCompleted && !stopsAtBadRecord {
 			return &unfilledBatch
 		}
 	case shortfall.Unproven: // a second group never commits, so nothing shows how far it has come
@@ -134,6 +135,20 @@ func doubtAbout(short *shortfall.Shortfall, fate shortfall.Fate, f compare.Findi
 		return &storedElsewhere
 	}
 	return nil
+}
+
+// writesLoneRecord reports whether the program has written its first record to a sink before it fetched another. So it waits for no full batch.
+func writesLoneRecord(r *recording.Recording, sink string) bool {
+	isToSink, fetched := recording.WritesTo(sink, r.Name), int64(0)
+	for _, a := range r.Acts {
+		for _, got := range a.Ranges {
+			fetched += got.End - got.First
+		}
+		if isToSink(&a) && len(a.Inputs) > 0 {
+			return fetched == 1
+		}
+	}
+	return false
 }
 
 // doubtsAfterBadRecord returns a problem if the program has passed a bad record, and a row lacks an update. The bad record itself may explain that.
