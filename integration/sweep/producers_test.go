@@ -42,6 +42,7 @@ func sweep(t *testing.T, idempotent string) (code int, cells []sweepCell, keys m
 		args = append(args, "--parallel", "8")
 	} else {
 		args = append(args, "--parallel", "4", "--upstream-config", filepath.Join(kafka, "plaintext.properties"))
+		args = append(args, "--topic", "orders-{run}:3") // a cluster may reject the write that creates a topic, and a fault would be spent on that
 		for _, fault := range []string{"disconnect", "drop", "retriable", "fatal", "delay", "outage", "long-outage"} {
 			args = append(args, "--only", fault) // the cells of one broker
 		}
