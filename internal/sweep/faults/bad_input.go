@@ -54,6 +54,9 @@ func badInputFault(name string, value []byte) *Fault {
 			if !e.IsLoss() || e.Commit == nil || e.CommitsEarly() {
 				return nil
 			}
+			if e.Commit.Seconds < e.Rec.StartOfFault() {
+				return nil // it was committed before the bad record came
+			}
 			if slices.ContainsFunc(e.GotBy, func(life int) bool { return e.Rec.Life(life).End == lifecycle.Exited }) {
 				return nil // a process that had the lost record has exited, so the exit may have caused the loss
 			}

@@ -79,6 +79,8 @@ func TestRules(t *testing.T) {
 		{"it is written to a table again", "dead-letter", design{Sink: toTable, OnBad: movesBad, BadToTable: true, Key: true}, cell.ExactlyOnce, false, ""},
 		{"a bad record is only logged", "dead-letter", design{Key: true}, cell.NotReached, false, ""},
 
+		{"a batch is committed before the bad record comes", "empty-object",
+			design{Commits: timerFetched, CommitEvery: s, Works: fullBatches, BatchSize: 3, OnBad: stopsAtBad, Sink: toTable, Key: true}, cell.Lost, true, "the cause is unknown"},
 		{"committed records are dropped, and the last one blocks", "garbage", design{Commits: oneShort, OnBad: dropsBatch, Key: true}, cell.Lost, true, `"o-02" to "o-11"`},
 		{"an exit at a bad record, and a start at the end", "garbage", design{Commits: afterBatch, Latest: true, OnBad: exitsAtBad, Key: true}, cell.Lost, true, "began at a later offset"},
 
