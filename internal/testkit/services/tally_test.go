@@ -34,6 +34,7 @@ const (
 	missedRepeat     mistake = "cells that pass although an order is doubled"
 	missedAmount     mistake = "cells that pass although an amount is wrong"
 	undecided        mistake = "cells that are undecided"
+	emptyObjectMiss  mistake = "empty-object cells that miss damage or are undecided"
 	wrongAdvice      mistake = "findings with wrong advice"
 	noAdvice         mistake = "findings without advice"
 	extraFinding     mistake = "findings beyond the first of a wrong program"
@@ -77,6 +78,9 @@ func (s *swept) score() score {
 	for i := range s.Cells {
 		c := &s.Cells[i]
 		m, what := s.ledgers[i].mistakeIn(c), c.Name()+"="+string(c.Outcome)
+		if m != "" && !c.Breaks && c.Fault == cell.EmptyObject {
+			m = emptyObjectMiss // the other ceilings do not include this cell
+		}
 		all.add(m, what)
 		switch {
 		case m != missedLoss:
