@@ -16,6 +16,8 @@ async function main() {
   const producer = kafka.producer({ transactionalId: 'billing', idempotent: true, maxInFlightRequests: 1 })
   const consumer = kafka.consumer({ groupId: 'billing' })
   await producer.connect()
+  // kafkajs gets a new epoch at its first transaction. An instance that is paused before that would fence its successor.
+  await (await producer.transaction()).abort()
   await consumer.subscribe({ topic: 'orders', fromBeginning: true })
   consumer.on(consumer.events.CRASH, ({ payload }) => fail(payload.error))
 
