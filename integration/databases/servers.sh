@@ -27,7 +27,7 @@ stop_server() {
 
 # await COMMAND... waits until a command succeeds.
 await() {
-  local deadline=$((SECONDS + 60))
+  local deadline=$((SECONDS + 300))
   until "$@" >/dev/null 2>&1; do
     if ! kill -0 "$server" || ((SECONDS > deadline)); then fail "the server does not start: $(grep -v "^\sat " server.log | tail)"; fi
     sleep 0.2
