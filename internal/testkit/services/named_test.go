@@ -45,6 +45,8 @@ func TestRules(t *testing.T) {
 		{"only the second group commits, and the next start fetches below that", "garbage", design{Counts: true, Commits: never, OnBad: stopsAtBad, Key: true}, cell.Blocked, false, "blocks its partition"},
 		{"it commits so rarely that the run ends before the block is certain", "empty-object",
 			design{Commits: timerDone, CommitEvery: 30 * time.Second, Startup: 7 * time.Second, OnBad: stopsAtBad, Sink: toTable, Key: true, Partitions: 3}, cell.Blocked, false, "blocks its partition"},
+		{"the second group has committed all while the first is still at work", "garbage",
+			design{Counts: true, Commits: never, Sink: toBalance, WorkTime: 300 * time.Millisecond, Graceful: true, AtLeastOnce: true, Records: 14, Partitions: 2}, cell.ExactlyOnce, false, ""},
 		{"only the second group commits", "garbage", design{Counts: true, Commits: never, Latest: true, OnBad: stopsAtBad, Key: true}, cell.Undecided, false, "never commits"},
 
 		{"a retry after 12 s", "STORE/before/cut/1", design{OnFailure: retriesLater, RetryAfter: 12 * s, Key: true}, cell.ExactlyOnce, false, ""},

@@ -73,6 +73,8 @@ type Shortfall struct {
 
 	// IsBlocked says that records behind a bad one are not handled, which Findings need not show.
 	IsBlocked bool
+	// mayBeAtWork says that work is missing behind a bad record, and that the commits may be those of another group.
+	mayBeAtWork bool
 
 	BehindIn string       // a topic of Baseline.TransitTopics, or RetryTopic, in which records wait, or ""
 	tail     map[int]bool // see Baseline.TailOf
@@ -101,7 +103,10 @@ func New(s recording.Progress, b *baseline.Baseline, aim Aim) *Shortfall {
 	if !hasShorterInput && b.Stepwise != nil {
 		m.Findings = withStale(b, m.Findings, s, aim)
 	}
-	m.IsBlocked = aim.Goal == pace.PastBadRecord && !hasShorterInput && m.hasUnhandled()
+	if aim.Goal == pace.PastBadRecord && !hasShorterInput {
+		m.IsBlocked = m.hasUnhandled()
+		m.mayBeAtWork = b.Profile.HasSilentGroup && len(m.MissingWork()) > 0
+	}
 	if len(m.Findings) == 0 {
 		return m
 	}
@@ -239,6 +244,8 @@ func (m *Shortfall) Outlook() pace.Outputs {
 	switch {
 	case len(fates) == 0 && hadTail:
 		return pace.Batched
+	case len(fates) == 0 && m.mayBeAtWork:
+		return pace.Doubtful
 	case len(fates) == 0:
 		return pace.Whole
 	case slices.Contains(fates, InTransit) || slices.Contains(fates, Unproven):

@@ -52,7 +52,7 @@ const (
 	Stored   // they are committed, but a table or the effects have some
 	Gone     // they are committed, and nothing holds them
 	Batched  // they may wait for a full batch, as some do without faults
-	Doubtful // they look whole, but a rejected record may still come and overwrite a later one
+	Doubtful // they look whole, but a rejected record may still come and overwrite a later one, or a row may still get an update
 	Whole    // nothing is missing; with AnyOutputs, each input record has an output
 )
 
