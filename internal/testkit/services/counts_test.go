@@ -30,7 +30,6 @@ var ceilings = []ceiling{
 	{missedRepeat, cells, 45, 10},
 	{missedAmount, cells, 12, 0},
 	{undecided, cells, 165, 4},
-	{emptyObjectMiss, cells, 44, 2},
 	{wrongAdvice, findings, 22, 1},
 	{noAdvice, findings, 45, 3},
 	{extraFinding, failingPrograms, 70, 2},

@@ -194,7 +194,6 @@ var layoutCeilings = []ceiling{
 	{missedRepeat, cells, 16, 2},
 	{missedAmount, cells, 6, 0},
 	{undecided, cells, 95, 4},
-	{emptyObjectMiss, cells, 4, 1},
 	{wrongLabel, correctPrograms, 0, 0},
 	{in(itemLists, correctFails), in(itemLists, correctPrograms), 2, 0},
 	{in(itemLists, wrongPasses), in(itemLists, wrongPrograms), 6, 2},

@@ -331,7 +331,6 @@ var readModelCeilings = []ceiling{
 	{falseBreak, cells, 22, 22},
 	{missedPollLoss, cells, 23, 4},
 	{missedOtherLoss, cells, 240, 40},
-	{emptyObjectMiss, cells, 13, 1},
 	{wrongAdvice, findings, 12, 3},
 	{noAdvice, findings, 13, 3},
 	{extraFinding, failingPrograms, 28, 3},

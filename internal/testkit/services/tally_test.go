@@ -34,7 +34,6 @@ const (
 	missedRepeat     mistake = "cells that pass although an order is doubled"
 	missedAmount     mistake = "cells that pass although an amount is wrong"
 	undecided        mistake = "cells that are undecided"
-	emptyObjectMiss  mistake = "empty-object cells that miss damage or are undecided"
 	wrongAdvice      mistake = "findings with wrong advice"
 	noAdvice         mistake = "findings without advice"
 	extraFinding     mistake = "findings beyond the first of a wrong program"
@@ -78,8 +77,8 @@ func (s *swept) score() score {
 	for i := range s.Cells {
 		c := &s.Cells[i]
 		m, what := s.ledgers[i].mistakeIn(c), c.Name()+"="+string(c.Outcome)
-		if m != "" && !c.Breaks && c.Fault == cell.EmptyObject {
-			m = emptyObjectMiss // the other ceilings do not include this cell
+		if s.repeatsGarbage(c, m) {
+			continue
 		}
 		all.add(m, what)
 		switch {
@@ -99,6 +98,16 @@ func (s *swept) score() score {
 		s.scoreWrong(all)
 	}
 	return all
+}
+
+// repeatsGarbage reports whether a cell with an empty object misses what the garbage cell misses. A model handles both records
+// with the same code, and the sweep judges both by the same rules, so that is one mistake.
+func (s *swept) repeatsGarbage(c *result.CellResult, m mistake) bool {
+	if c.Fault != cell.EmptyObject || c.Breaks {
+		return false
+	}
+	i := slices.IndexFunc(s.Cells, func(other result.CellResult) bool { return other.Fault == cell.Garbage })
+	return i >= 0 && s.ledgers[i].mistakeIn(&s.Cells[i]) == m
 }
 
 func (s *swept) scoreCorrect(all score) {
