@@ -16,10 +16,12 @@ var activityQuery = `
 SELECT coalesce((to_jsonb(d) ->> 'sessions')::bigint, -1), d.tup_inserted + d.tup_updated + d.tup_deleted,
 	a.pid, a.datid = d.datid, a.application_name, a.client_port, a.query ~* '^\s*(insert|update|delete|merge|truncate)\M', inet_client_port()
 FROM pg_stat_database d LEFT JOIN pg_stat_activity a ON a.usesysid IS NOT NULL AND coalesce(a.backend_type, 'client backend') = 'client backend'
-	AND NOT ` + startsWithID("a.datname") + ` AND NOT ` + startsWithID("a.application_name") + `
+	AND NOT (` + startsWithID("a.datname") + ` AND substr(a.datname, 23) ~ '^_[0-9]+$')
+	AND NOT (` + startsWithID("a.application_name") + ` AND length(a.application_name) = 22)
 WHERE d.datname = $1 ORDER BY 4 DESC, 3 LIMIT $2`
 
-// startsWithID returns the condition that a column starts with database.IDPattern. The regular expression would take most of a query's time.
+// startsWithID returns the condition that a column starts with the 22 characters of database.IDPattern.
+// That regular expression would take most of a query's time.
 func startsWithID(column string) string {
 	return "rtrim(rpad(" + column + ", 22), '0123456789abcdef') = 'fencepost_'"
 }
