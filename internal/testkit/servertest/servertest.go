@@ -146,6 +146,7 @@ func StartPostgres(t testing.TB) *Postgres {
 	}
 	p.Port = FreePort(t)
 	p.cmd = command(server, "-h", "127.0.0.1", "-p", p.Port, "-k", p.Dir, "--fsync=off", "--max_connections=300", "--max_prepared_transactions=10", "--wal_level=logical",
+		"--shared_buffers=16MB", // each CREATE and DROP of a database goes through all buffers
 		"--ssl=on", "--ssl_cert_file=../server.crt", "--ssl_key_file=../server.key")
 	p.stop = serve(t, p.cmd, syscall.SIGQUIT, func() error {
 		_, err := Query(p.URL(Admin, "postgres"), fmt.Sprintf("CREATE ROLE %s LOGIN CREATEDB PASSWORD '%s'", User, Password))
