@@ -17,8 +17,8 @@
 //	{"topic": "orders", "n": 7, "partition": 0, "offset": 7}
 //	{"topic": "orders", "n": 7, "error": "NOT_LEADER_OR_FOLLOWER"}
 //
-// The offset is -1 if the client does not know it. consume commits the records that it has
-// read, and then prints them. It leaves the group when its input ends:
+// The offset is -1 if the client does not know it. consume prints the records that it has
+// read, and commits them before it leaves the group. It leaves when its input ends:
 //
 //	{"topic": "orders", "partition": 0, "offset": 7, "key": "k-7", "header": "matrix"}
 //

@@ -45,14 +45,14 @@ async function produce(job) {
 }
 
 async function consume(topic, group) {
+  // commitOffsets does not wait for the broker. With one for each record, a slow broker's queue holds up the group's other requests.
   const consumer = kafka.consumer({
-    'group.id': group, 'group.protocol': process.env.GROUP_PROTOCOL, 'auto.offset.reset': 'earliest', 'enable.auto.commit': false,
+    'group.id': group, 'group.protocol': process.env.GROUP_PROTOCOL, 'auto.offset.reset': 'earliest', 'enable.auto.commit': true,
   });
   await consumer.connect();
   await consumer.subscribe({ topic });
   await consumer.run({
     eachMessage: async ({ partition, message }) => {
-      await consumer.commitOffsets([{ topic, partition, offset: String(Number(message.offset) + 1) }]);
       const from = message.headers.from;
       printRecord(topic, partition, message.offset, message.key, Array.isArray(from) ? from[0] : from);
     },
