@@ -129,7 +129,9 @@ func (f *groupTopic) readWithTwo(t *testing.T, first, second *program) {
 			b = true
 			f.addRead(t, line, ok)
 		case <-tick.C:
-			f.send(t, 2)
+			if len(f.read) == f.sent { // a member that commits each record may be slower than the ticker
+				f.send(t, 2)
+			}
 		}
 	}
 	for len(f.read) < f.sent {
