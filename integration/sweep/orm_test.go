@@ -49,6 +49,7 @@ func testORM(t *testing.T, server sqlServer, atCustomer, afterOrder string) {
 
 // TestORMApplication has an API in front of the same consumers.
 func TestORMApplication(t *testing.T) {
+	tier.Need(t, tier.Full)
 	t.Parallel()
 	server := postgres.Get(t)
 	if err := fixture.DependOn("../orm"); err != nil {
