@@ -12,19 +12,13 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency/database"
 )
 
-var activityQuery = `
+// With AND in place of CASE, the server would match the names of all databases once for each session.
+const activityQuery = `
 SELECT coalesce((to_jsonb(d) ->> 'sessions')::bigint, -1), d.tup_inserted + d.tup_updated + d.tup_deleted,
 	a.pid, a.datid = d.datid, a.application_name, a.client_port, a.query ~* '^\s*(insert|update|delete|merge|truncate)\M', inet_client_port()
 FROM pg_stat_database d LEFT JOIN pg_stat_activity a ON a.usesysid IS NOT NULL AND coalesce(a.backend_type, 'client backend') = 'client backend'
-	AND NOT (` + startsWithID("a.datname") + ` AND substr(a.datname, 23) ~ '^_[0-9]+$')
-	AND NOT (` + startsWithID("a.application_name") + ` AND length(a.application_name) = 22)
+	AND CASE WHEN a.datname !~ '^` + database.IDPattern + `_[0-9]+$' THEN a.application_name !~ '^` + database.IDPattern + `$' END
 WHERE d.datname = $1 ORDER BY 4 DESC, 3 LIMIT $2`
-
-// startsWithID returns the condition that a column starts with the 22 characters of database.IDPattern.
-// That regular expression would take most of a query's time.
-func startsWithID(column string) string {
-	return "rtrim(rpad(" + column + ", 22), '0123456789abcdef') = 'fencepost_'"
-}
 
 // An Observer looks at the user's database. One goroutine uses it.
 type Observer struct {
