@@ -3,6 +3,7 @@
 package sweep_test
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -36,6 +37,33 @@ func TestDependencyBadRecords(t *testing.T) {
 			out := p.Stdout.String()
 			if code != c.code || slices.ContainsFunc(c.says, func(words string) bool { return !strings.Contains(out, words) }) {
 				t.Errorf("exit code %d, want %d and %q:\n%s", code, c.code, c.says, out)
+			}
+		})
+	}
+}
+
+// TestDependencyBadRecordWithoutOutput has programs that write nothing for some good records, and nothing for the bad one.
+func TestDependencyBadRecordWithoutOutput(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		name, design, bug, id string
+		broken                int
+	}{
+		{"a window counts it", "memory-window", "", "o-%02d", 0},
+		{"a window of numbers counts it", "memory-window", "", "70%02d", 0},
+		{"a filter drops its poll", "sql-validates", "drops-poll", "o-%02d", 1},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			tier.Need(t, tier.EndToEnd)
+			t.Parallel()
+			orders := `{"customer": "ana", "cents": 5}` + "\n" // the filter skips it
+			for i := range 11 {
+				orders += fmt.Sprintf(`{"id": "`+c.id+`", "customer": "bob", "cents": %d}`+"\n", i, 100+i)
+			}
+			flags := []string{"--only", "unstorable", "--input=orders=" + commandtest.WriteFile(t, "orders.jsonl", orders), withTables(t, "schema.sql")}
+			r := sweepCommand(t, nil, flags, service(t, c.design, c.bug))
+			if len(r.Cells) != 1 || r.Broken != c.broken {
+				t.Errorf("%d of %d cells break, want %d of 1", r.Broken, len(r.Cells), c.broken)
 			}
 		})
 	}

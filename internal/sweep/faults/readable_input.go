@@ -5,6 +5,8 @@ import (
 	"strings"
 
 	"github.com/fencepostmq/fencepost/internal/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
+	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/faults/unstorable"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
@@ -30,6 +32,7 @@ func storesJSON(profile *trial.Profile) bool { return readsJSON(profile) && writ
 func readableInputFault(name string, applies func(*trial.Profile) bool, valueLike func(p *play.Player, input int) ([]byte, string)) *Fault {
 	f := badInputFault(name, nil)
 	f.Applies, f.AtRequest, f.MayGiveUp, f.BlockNote = applies, nil, true, note.AnyBlock
+	f.Aim.Compare = lostUnlessRegrouped
 	f.Parts = func(c cell.Cell) []cell.Cell {
 		return []cell.Cell{c.WithFault(c.API, c.Phase, cell.Garbage)}
 	}
@@ -54,6 +57,36 @@ func readableInputFault(name string, applies func(*trial.Profile) bool, valueLik
 		p.Finish()
 	}
 	return f
+}
+
+// lostUnlessRegrouped is lostByWords for a program that may have accepted the record without an output.
+func lostUnlessRegrouped(b *baseline.Baseline, outputs compare.Run) []compare.Finding {
+	lost := lostByWords(b, outputs)
+	if len(lost) == 0 {
+		return nil
+	}
+	for _, sink := range b.Words.Sinks() {
+		if mayBeRegrouped(b, sink, outputs) {
+			lost = slices.DeleteFunc(lost, func(f compare.Finding) bool { return f.Sink == sink.Name })
+		}
+	}
+	return lost
+}
+
+// mayBeRegrouped reports whether other outputs have taken the place of those that a sink lacks. For example, a sum of every three
+// orders has the id of the third. After one more record, there are as many sums, with other ids.
+func mayBeRegrouped(b *baseline.Baseline, sink compare.Sink, outputs compare.Run) bool {
+	if sink.Traced == b.Spec.Input.Len() {
+		return false // each record has an output of its own
+	}
+	if len(outputs[sink.Name]) < sink.Records {
+		return false
+	}
+	if b.Words.MayTakeDeadLetters(sink.Name) {
+		return false // the bad record may make up the number
+	}
+	isRepeat := func(f compare.Finding) bool { return f.Sink == sink.Name && f.Kind == compare.Duplicated }
+	return !slices.ContainsFunc(b.Words.Compare(outputs), isRepeat) // so may the retries of a batch
 }
 
 // maxChanges is the number of new values that a report shows.
