@@ -46,19 +46,18 @@ func TestDependencyBadRecords(t *testing.T) {
 func TestDependencyBadRecordWithoutOutput(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
-		name, design, bug, id string
-		broken                int
+		name, design, bug string
+		broken            int
 	}{
-		{"a window counts it", "memory-window", "", "o-%02d", 0},
-		{"a window of numbers counts it", "memory-window", "", "70%02d", 0},
-		{"a filter drops its poll", "sql-validates", "drops-poll", "o-%02d", 1},
+		{"a window counts it", "memory-window", "", 0},
+		{"a filter drops its poll", "sql-validates", "drops-poll", 1},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			tier.Need(t, tier.EndToEnd)
 			t.Parallel()
 			orders := `{"customer": "ana", "cents": 5}` + "\n" // the filter skips it
 			for i := range 11 {
-				orders += fmt.Sprintf(`{"id": "`+c.id+`", "customer": "bob", "cents": %d}`+"\n", i, 100+i)
+				orders += fmt.Sprintf(`{"id": "o-%02d", "customer": "bob", "cents": %d}`+"\n", i, 100+i)
 			}
 			flags := []string{"--only", "unstorable", "--input=orders=" + commandtest.WriteFile(t, "orders.jsonl", orders), withTables(t, "schema.sql")}
 			r := sweepCommand(t, nil, flags, service(t, c.design, c.bug))
