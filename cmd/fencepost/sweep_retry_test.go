@@ -1,19 +1,19 @@
 package main
 
 import (
-	"bytes"
 	"encoding/json"
 	"os"
 	"strings"
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
+	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
 )
 
 // runCommand runs the command in this process.
 func runCommand(t *testing.T, args ...string) (code int, stdout, stderr string) {
 	t.Helper()
-	var out, err bytes.Buffer
+	var out, err commandtest.Output // several commands of a single run write at once
 	code = run(t.Context(), args, &out, &err)
 	return code, out.String(), err.String()
 }

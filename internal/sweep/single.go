@@ -23,6 +23,8 @@ import (
 //
 // Only if a fault has fired and the outputs do not have each input record once does the program run again: twice, without faults,
 // with brokers of Options.Start. Then the comparison tells a lost record from one that the program filters out.
+//
+// stdout and stderr must be safe for concurrent use.
 func Single(ctx context.Context, o Options, start func(stage.Launch) (play.Broker, error), stdout, stderr io.Writer) (*result.SingleResult, error) {
 	if err := o.Resolve(); err != nil {
 		return nil, err
