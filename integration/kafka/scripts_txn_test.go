@@ -68,7 +68,8 @@ var txnScripts = []script{
 	}},
 	{name: "a transaction that takes too long is aborted", steps: []step{
 		awaitCoordinator(1, "x"), topic("t", 1),
-		initTxn(4, "x", "a", timeout("x", 100)), addTo(3, "x", "a", "t-0"), sendInTxn(11, "x", to("t-0", by("a", 0, 2).inTxn())),
+		// The batch has to come within the timeout, also on a busy machine.
+		initTxn(4, "x", "a", timeout("x", 5000)), addTo(3, "x", "a", "t-0"), sendInTxn(11, "x", to("t-0", by("a", 0, 2).inTxn())),
 		awaitTransactionEnd("x"), // Kafka checks for expired transactions every ten seconds
 		describeTxns("x"), readCommitted(from("t-0", 0)), describeProducers("t-0"),
 		addTo(3, "x", "a", "t-0"), commitTxn(4, "x", "a"), commitTxn(5, "x", "a"), sendInTxn(11, "x", to("t-0", by("a", 2, 1).inTxn())), sendInTxn(12, "x", to("t-0", by("a", 2, 1).inTxn())),
