@@ -85,8 +85,11 @@ func (s *Source) connect(ctx context.Context, first ...string) (conn, error) {
 }
 
 func (s *Source) explainConnect(err error) error {
+	if errors.Is(err, context.DeadlineExceeded) {
+		return database.DownError{Err: fmt.Errorf("the server of database %q does not answer a new connection: %w", s.database, err)}
+	}
 	_, isNetwork := errors.AsType[*net.OpError](err)
-	if isNetwork || errors.Is(err, driver.ErrInvalidConn) || errors.Is(err, context.DeadlineExceeded) {
+	if isNetwork || errors.Is(err, driver.ErrInvalidConn) {
 		return database.DownError{Err: err}
 	}
 	failure := database.LoginError{Why: fmt.Sprintf("cannot connect as user %q: %v", s.user, err), Remedy: giveLogin}
