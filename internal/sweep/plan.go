@@ -78,7 +78,10 @@ func (o *Options) plan(b *baseline.Baseline) (chosen []trial.Trial, left []trial
 		hint += "; " + sweepAgain
 	}
 	for _, u := range result.MergeReasons(result.WithoutGivenFlags(b.Spec, left)) {
-		hint += fmt.Sprintf("\n  not tried: %s: %s", u.What, strings.TrimSpace(u.Why+" "+u.Flag))
+		hint += fmt.Sprintf("\n  not tried: %s", strings.TrimSuffix(u.What+": "+u.Why, ": "))
+		if u.Flag != "" {
+			hint += " (use " + u.Flag + ")"
+		}
 	}
 	switch {
 	case b.Program == spec.Application && len(all) == 0:
