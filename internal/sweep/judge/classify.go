@@ -1,6 +1,7 @@
 package judge
 
 import (
+	"slices"
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/cell"
@@ -21,6 +22,8 @@ type classified struct {
 	doubts   []Problem         // that are undecided
 	isBehind bool              // some record is missing that the program has still to handle
 	waitsIn  string            // the transit sink in which records of a blocked program wait, or ""
+
+	mayAwaitBatch bool // the run is stuck, but the program is past its bad record
 
 	outputs compare.Run // that were compared
 	isWhole bool        // the program has handled the usual input to its end, so the outputs should be as without faults
@@ -68,6 +71,7 @@ func (c *classified) addByFate(short *shortfall.Shortfall, f compare.Finding, r 
 		case f.Kind == compare.Waiting && isBlocked: // the blocked process may also be the relay that would send the record
 			c.waitsIn = f.Holder.Sink
 		case d != nil:
+			c.mayAwaitBatch = c.mayAwaitBatch || d == &shiftedBatch
 			if inDoubt[*d] == nil {
 				doubts = append(doubts, *d)
 				inDoubt[*d] = &compare.Finding{Sink: f.Sink}
@@ -91,12 +95,14 @@ func (c *classified) addByFate(short *shortfall.Shortfall, f compare.Finding, r 
 type doubt struct {
 	Why, Advice string
 	waitsIn     string // see Problem
+	isExempt    bool   // the same
 }
 
 // The doubts that are the same in every run.
 var (
 	SilentGroup     = doubt{Why: "but a group that reads it never commits, so it may still be waiting", Advice: "let each group commit its offsets"}
 	unfilledBatch   = doubt{Why: "and not committed, also after a restart", Advice: "if the program writes only full batches, let it write the rest after some time"}
+	shiftedBatch    = doubt{Why: "and not committed, but the program has committed past the bad record", Advice: unfilledBatch.Advice, isExempt: true}
 	uncommittedPart = doubt{Why: "but only in part, and the record is not committed", Advice: "let the program commit its offsets, so that a run shows when it is done with a record"}
 	storedElsewhere = doubt{Why: "but stored elsewhere, and the program did not run to its end", Advice: "let the program get past what has stopped it, so that it can finish its work"}
 )
@@ -119,6 +125,9 @@ func doubtAbout(short *shortfall.Shortfall, fate shortfall.Fate, f compare.Findi
 		if isCompleted && !stopsAtBadRecord {
 			return &unfilledBatch
 		}
+		if mayAwaitBatch(short, r, f.Sink) {
+			return &shiftedBatch
+		}
 	case shortfall.Unproven: // a second group never commits, so nothing shows how far it has come
 		if !isCompleted || goal == pace.PastBadRecord {
 			return &SilentGroup
@@ -135,6 +144,19 @@ func doubtAbout(short *shortfall.Shortfall, fate shortfall.Fate, f compare.Findi
 		return &storedElsewhere
 	}
 	return nil
+}
+
+// mayAwaitBatch reports whether a program that seems blocked may only wait for more input. For example, it writes one summary of every
+// four records, and counts the bad record too. Then the last summary is never full.
+func mayAwaitBatch(short *shortfall.Shortfall, r *recording.Recording, sink string) bool {
+	if r.Ending != recording.Stuck || r.Restarts > 0 {
+		return false
+	}
+	if r.BehindBad == nil || !short.IsCommitted(*r.BehindBad) {
+		return false
+	}
+	joinsRecords := func(s compare.Sink) bool { return s.Name == sink && s.Records < s.Traced }
+	return short.Base.Words != nil && slices.ContainsFunc(short.Base.Words.Sinks(), joinsRecords)
 }
 
 // writesLoneRecord reports whether the program has written its first record to a sink before it fetched another. So it waits for no full batch.
@@ -186,6 +208,6 @@ func undecided(b *baseline.Baseline, f *compare.Finding, d doubt) Problem {
 	cause := phrase.MissingIn(f.Sink) + ", " + d.Why
 	return Problem{
 		Outcome: cell.Undecided, Sink: phrase.UserName(f.Sink), Records: f.Records, Names: NamesOf(f), Cause: cause, Advice: d.Advice, waitsIn: d.waitsIn,
-		Text: phrase.RecordsText(b.Spec.Input.Index, f) + ": " + cause,
+		Text: phrase.RecordsText(b.Spec.Input.Index, f) + ": " + cause, IsExempt: d.isExempt,
 	}
 }

@@ -24,6 +24,8 @@ func problemsOfEnding(decision *Decision, r *recording.Recording, b *baseline.Ba
 	stopsAtBadRecord := rules.Goal == pace.PastBadRecord && (r.Ending == recording.Stuck || differences.isBehind)
 	neededRestart := r.Stalled > 0 && !differences.lacksRecord() // after a loss, it was silent because it had nothing left to do
 	switch {
+	case differences.mayAwaitBatch:
+		return nil
 	case stopsAtBadRecord:
 		p := blocked(r, differences.waitsIn)
 		p.Advice, p.Evidence = cause.AdviceForBlocked(r, b), firstFailure(r, b)

@@ -44,7 +44,7 @@ type Problem struct {
 
 	Key             string           `json:"-"` // is equal for problems with one cause but no Mistake; "" to go by Cause and Advice
 	Warns           bool             `json:"-"` // it is a finding although it breaks nothing
-	IsExempt        bool             `json:"-"` // from --forbid undecided, because a correct program cannot avoid the doubt
+	IsExempt        bool             `json:"-"` // from --forbid undecided, because the doubt comes only from a record that the sweep has added
 	Reach           cause.Reach      `json:"-"`
 	LeadsToRetry    bool             `json:"-"` // its advice does, see cause.WithFailureRule
 	MayBeOnlyLogged bool             `json:"-"` // see failFailureRecords

@@ -18,6 +18,7 @@ func (p *Player) TryAlone(bad compare.Record, like int) (isAccepted bool) {
 		return false
 	}
 	before, hasFailed := p.ordinaryOutputs(), p.watchFailures()
+	p.Rec.BehindBad = &like
 	p.Stage.Input.FeedExtra(bad, like, p.Trial.Fault, cell.BadRecords[p.Trial.Fault])
 	p.Reach()
 	v := p.awaitRestOr(hasFailed)
@@ -44,6 +45,7 @@ func (p *Player) FeedAround(end int, bad compare.Record, next int) {
 		}
 	}
 	hasFailed, work := p.watchFailures(), p.watchWork()
+	p.Rec.BehindBad = &next
 	in.FeedAround(together, bad, next, p.Trial.Fault, cell.BadRecords[p.Trial.Fault])
 	p.Reach()
 	if in.Fed() >= end {

@@ -81,6 +81,10 @@ func TestRules(t *testing.T) {
 		{"it is written to a table again", "dead-letter", design{Sink: toTable, OnBad: movesBad, BadToTable: true, Key: true}, cell.ExactlyOnce, false, ""},
 		{"a bad record is only logged", "dead-letter", design{Key: true}, cell.NotReached, false, ""},
 
+		{"a bad record counts for a batch, so the last one is never full", "empty-object",
+			design{layout: layout{Layout: batchedOutputs}, Works: fullBatches, BatchSize: 4, Records: 12, Sink: toTopic, OnBad: batchesBad}, cell.Undecided, false, "past the bad record"},
+		{"the same batches stop at it", "empty-object",
+			design{layout: layout{Layout: batchedOutputs}, Works: fullBatches, BatchSize: 4, Records: 12, Sink: toTopic, OnBad: stopsAtBad}, cell.Blocked, false, "blocks its partition"},
 		{"a batch is committed before the bad record comes", "empty-object",
 			design{Commits: timerFetched, CommitEvery: s, Works: fullBatches, BatchSize: 3, OnBad: stopsAtBad, Sink: toTable, Key: true}, cell.Lost, true, "the cause is unknown"},
 		{"committed records are dropped, and the last one blocks", "garbage", design{Commits: oneShort, OnBad: dropsBatch, Key: true}, cell.Lost, true, `"o-02" to "o-11"`},
@@ -125,6 +129,16 @@ func TestForbidUndecided(t *testing.T) {
 	})
 	if r.Passed() || r.Broken > 0 || r.Undecided != 1 || !strings.Contains(r.String(), "1 cell is undecided (this fails because of --forbid undecided)") {
 		t.Error(r)
+	}
+}
+
+func TestForbidShiftedBatch(t *testing.T) {
+	d := design{layout: layout{Layout: batchedOutputs}, Works: fullBatches, BatchSize: 4, Records: 12, Sink: toTopic, OnBad: batchesBad}
+	r := sweepDesign(t, plain(d), func(o *sweep.Options) {
+		o.Only, o.Forbid = []string{"garbage"}, []string{"undecided", "any-block"}
+	})
+	if !r.Passed() || r.Cells[0].Outcome != cell.Undecided {
+		t.Errorf("want a pass with an undecided cell:\n%s", r)
 	}
 }
 

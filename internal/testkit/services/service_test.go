@@ -191,6 +191,8 @@ func (s *service) handle(records []*kgo.Record) {
 	for i, r := range records {
 		s.open, s.taken[r.Partition] = append(s.open, r), r.Offset+1
 		switch o, ok := s.parse(r); {
+		case !ok && s.OnBad == batchesBad:
+			s.collect(r)
 		case !ok && !isDropped:
 			s.reject(r)
 			isDropped = s.OnBad == dropsBatch

@@ -51,6 +51,7 @@ type Recording struct {
 
 	BadRecord string `json:",omitempty"` // its value in words, unless cell.BadRecords says all
 	Accepted  bool   `json:",omitempty"` // the program has taken that record for a good one, see play.Player.TryAlone
+	BehindBad *int   `json:",omitempty"` // an input record that follows it in its partition
 
 	Expiries []Expiry `json:",omitempty"` // of the leases of dead processes
 
