@@ -1,7 +1,6 @@
 package judge
 
 import (
-	"slices"
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/cell"
@@ -121,13 +120,7 @@ func doubtAbout(short *shortfall.Shortfall, fate shortfall.Fate, f compare.Findi
 		}
 		return waitsIn(short.BehindIn, flags.Wait)
 	case shortfall.InBatch: // such as the last 2 of 12 records, if the program writes batches of 5
-		stopsAtBadRecord := goal == pace.PastBadRecord && writesLoneRecord(r, f.Sink)
-		if isCompleted && !stopsAtBadRecord {
-			return &unfilledBatch
-		}
-		if mayAwaitBatch(short, r, f.Sink) {
-			return &shiftedBatch
-		}
+		return doubtAboutBatch(short, r, f.Sink, goal)
 	case shortfall.Unproven: // a second group never commits, so nothing shows how far it has come
 		if !isCompleted || goal == pace.PastBadRecord {
 			return &SilentGroup
@@ -144,33 +137,6 @@ func doubtAbout(short *shortfall.Shortfall, fate shortfall.Fate, f compare.Findi
 		return &storedElsewhere
 	}
 	return nil
-}
-
-// mayAwaitBatch reports whether a program that seems blocked may only wait for more input. For example, it writes one summary of every
-// four records, and counts the bad record too. Then the last summary is never full.
-func mayAwaitBatch(short *shortfall.Shortfall, r *recording.Recording, sink string) bool {
-	if r.Ending != recording.Stuck || r.Restarts > 0 {
-		return false
-	}
-	if r.BehindBad == nil || !short.IsCommitted(*r.BehindBad) {
-		return false
-	}
-	joinsRecords := func(s compare.Sink) bool { return s.Name == sink && s.Records < s.Traced }
-	return short.Base.Words != nil && slices.ContainsFunc(short.Base.Words.Sinks(), joinsRecords)
-}
-
-// writesLoneRecord reports whether the program has written its first record to a sink before it fetched another. So it waits for no full batch.
-func writesLoneRecord(r *recording.Recording, sink string) bool {
-	isToSink, fetched := recording.WritesTo(sink, r.Name), int64(0)
-	for _, a := range r.Acts {
-		for _, got := range a.Ranges {
-			fetched += got.End - got.First
-		}
-		if isToSink(&a) && len(a.Inputs) > 0 {
-			return fetched == 1
-		}
-	}
-	return false
 }
 
 // doubtsAfterBadRecord returns a problem if the program has passed a bad record, and a row lacks an update. The bad record itself may explain that.
