@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/ended"
@@ -78,10 +77,7 @@ func (o *Options) plan(b *baseline.Baseline) (chosen []trial.Trial, left []trial
 		hint += "; " + sweepAgain
 	}
 	for _, u := range result.MergeReasons(result.WithoutGivenFlags(b.Spec, left)) {
-		hint += fmt.Sprintf("\n  not tried: %s", strings.TrimSuffix(u.What+": "+u.Why, ": "))
-		if u.Flag != "" {
-			hint += " (use " + u.Flag + ")"
-		}
+		hint += "\n  not tried: " + u.Text()
 	}
 	switch {
 	case b.Program == spec.Application && len(all) == 0:

@@ -70,11 +70,7 @@ func notTried(r *result.Result) (items []string) {
 		if u.LeftOutBy != "" || u.IsUntested && passed(r) { // the limits have it
 			continue
 		}
-		item := strings.Join(nonEmpty(after("in ", u.Process), u.What, u.Why), ": ")
-		if u.Flag != "" {
-			item += " (use " + u.Flag + ")"
-		}
-		items = append(items, item)
+		items = append(items, strings.Join(nonEmpty(after("in ", u.Process), u.Text()), ": "))
 	}
 	return items
 }

@@ -60,6 +60,18 @@ type Untried struct {
 	IsUntested bool   `json:"-"` // Result.Untested has it, too, and the text of a pass says it only there
 }
 
+// Text says what is left out, why, and which flag tries it.
+func (u Untried) Text() string {
+	s := u.What
+	if u.Why != "" {
+		s += ": " + u.Why
+	}
+	if u.Flag != "" {
+		s += " (use " + u.Flag + ")"
+	}
+	return s
+}
+
 func NotTried(what, why, flag string) []Untried { return []Untried{{What: what, Why: why, Flag: flag}} }
 
 // UsuallyNotTried is NotTried for an entry that IsUsual.
