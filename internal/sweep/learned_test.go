@@ -106,6 +106,27 @@ func TestSilentGroup(t *testing.T) {
 	}
 }
 
+// A consumer of full batches may come to a partition in one run and not in the other.
+func TestOnlyGroupIsNotSilent(t *testing.T) {
+	for uncommitted := range 2 {
+		run := 0
+		b, _ := relayThatLogs.learn(t, func(_ *spec.Spec, r *recording.Recording) {
+			if run == uncommitted {
+				p := r.Fed[0].Partition
+				in := r.Trace.Inputs[p]
+				for group := range in.Groups {
+					in.Groups[group], in.Committed = 0, 0
+				}
+				r.Trace.Inputs[p] = in
+			}
+			run++
+		})
+		if b.Profile.HasSilentGroup {
+			t.Errorf("a silent group is found if run %d has no commit", uncommitted)
+		}
+	}
+}
+
 func TestCommitsOneShort(t *testing.T) {
 	for want, saved := range map[bool]recordedSweep{true: {design: "ledger", bug: "commits-its-offset", effects: true}, false: relayThatLogs} {
 		if b, _ := saved.learn(t); b.CommitsOneShort != want {

@@ -12,7 +12,7 @@ import (
 
 // commonGroups returns, for each partition, the groups that commit it in both runs. In the names of topics and groups, {run} replaces the
 // name of the run. A group with a random name is therefore left out.
-// hasSilent reports whether a committed partition of the input also has a group that reads it in both runs, but does not commit it in both.
+// hasSilent reports whether a committed partition of the input has a second group that reads it in both runs, but does not commit it in both.
 func commonGroups(a, b *recording.Recording) (groups map[trace.Partition][]string, hasSilent bool) {
 	groups = make(map[trace.Partition][]string)
 	for p, in := range a.Trace.Inputs {
@@ -29,7 +29,7 @@ func commonGroups(a, b *recording.Recording) (groups map[trace.Partition][]strin
 			}
 		}
 		isInput := slices.ContainsFunc(a.Fed, func(at trace.Location) bool { return at.Partition == p })
-		if isSilent && isInput && in.Committed > 0 {
+		if isSilent && isInput && in.Committed > 0 && len(in.Groups) > 1 {
 			hasSilent = true
 		}
 	}
