@@ -3,9 +3,11 @@ package judge
 import (
 	"slices"
 
+	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline/shortfall"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trace"
 	"github.com/fencepostmq/fencepost/internal/sweep/program/pace"
 )
 
@@ -14,7 +16,7 @@ import (
 // doubtAboutBatch returns a doubt if the records that a sink lacks may only wait for more input, or nil.
 func doubtAboutBatch(short *shortfall.Shortfall, r *recording.Recording, sink string, goal pace.Goal) *doubt {
 	if r.Ending == recording.Completed {
-		if goal == pace.PastBadRecord && writesLoneRecord(r, sink) {
+		if goal == pace.PastBadRecord && writesLoneRecord(short.Base, r, sink) {
 			return nil
 		}
 		return &unfilledBatch
@@ -36,15 +38,26 @@ func joinsRecords(short *shortfall.Shortfall, sink string) bool {
 	return short.Base.Words != nil && slices.ContainsFunc(short.Base.Words.Sinks(), joins)
 }
 
-// writesLoneRecord reports whether the program has written its first record to a sink before it fetched another. So it waits for no full batch.
-func writesLoneRecord(r *recording.Recording, sink string) bool {
-	isToSink, fetched := recording.WritesTo(sink, r.Name), int64(0)
-	for _, a := range r.Acts {
-		for _, got := range a.Ranges {
-			fetched += got.End - got.First
+// writesLoneRecord reports whether the program needs no full batch to write to a sink, as this run or one without faults has shown.
+func writesLoneRecord(b *baseline.Baseline, r *recording.Recording, sink string) bool {
+	if b.Alone != nil && writesFirstAlone(b.Alone.Acts(), recording.WritesTo(sink, b.AloneRun)) {
+		return true
+	}
+	return writesFirstAlone(r.Acts, recording.WritesTo(sink, r.Name))
+}
+
+// writesFirstAlone reports whether a run has written its first record before it fetched another.
+func writesFirstAlone(acts []trace.Act, isToSink func(*trace.Act) bool) bool {
+	fetched := map[trace.Location]bool{} // two groups may fetch the same record
+	for _, a := range acts {
+		for p, got := range a.Ranges {
+			fetched[trace.Location{Partition: p, Offset: got.First}] = true
+			if len(fetched) > 1 || got.End-got.First > 1 {
+				return false
+			}
 		}
 		if isToSink(&a) && len(a.Inputs) > 0 {
-			return fetched == 1
+			return len(fetched) == 1
 		}
 	}
 	return false

@@ -51,6 +51,9 @@ func NewRun(acts []trace.Act, state *trace.State) *Run {
 	return r
 }
 
+// Acts returns all acts of the run. The caller must not change them.
+func (r *Run) Acts() []trace.Act { return r.acts }
+
 // Changes returns the writes to a sink that have had their effect.
 func (r *Run) Changes(isSink func(*trace.Act) bool) (all []*trace.Act) {
 	for i := range r.acts {
