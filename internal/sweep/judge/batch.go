@@ -1,11 +1,8 @@
 package judge
 
 import (
-	"slices"
-
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline/shortfall"
-	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trace"
 	"github.com/fencepostmq/fencepost/internal/sweep/program/pace"
@@ -15,27 +12,20 @@ import (
 
 // doubtAboutBatch returns a doubt if the records that a sink lacks may only wait for more input, or nil.
 func doubtAboutBatch(short *shortfall.Shortfall, r *recording.Recording, sink string, goal pace.Goal) *doubt {
+	if goal == pace.PastBadRecord && writesLoneRecord(short.Base, r, sink) {
+		return nil
+	}
 	if r.Ending == recording.Completed {
-		if goal == pace.PastBadRecord && writesLoneRecord(short.Base, r, sink) {
-			return nil
-		}
 		return &unfilledBatch
 	}
 	if r.Ending != recording.Stuck || r.Restarts > 0 {
 		return nil
 	}
-	// For example, the program writes one summary of every four records, and counts the bad record too. Then the last summary is never full.
-	isPastBadRecord := r.BehindBad != nil && short.IsCommitted(*r.BehindBad)
-	if isPastBadRecord && joinsRecords(short, sink) {
+	// For example, the program writes batches of four records, and counts the bad record too. Then the last batch is never full.
+	if r.BehindBad != nil && short.IsCommitted(*r.BehindBad) {
 		return &shiftedBatch
 	}
 	return nil
-}
-
-// joinsRecords reports whether, without faults, an output in a sink names several records of the input.
-func joinsRecords(short *shortfall.Shortfall, sink string) bool {
-	joins := func(s compare.Sink) bool { return s.Name == sink && s.Records < s.Traced }
-	return short.Base.Words != nil && slices.ContainsFunc(short.Base.Words.Sinks(), joins)
 }
 
 // writesLoneRecord reports whether the program needs no full batch to write to a sink, as this run or one without faults has shown.

@@ -118,7 +118,7 @@ const (
 	stopsAtBad onBad = "stops"
 	exitsAtBad onBad = "exits"
 	movesBad   onBad = "dead-letter"
-	batchesBad onBad = "counts-for-a-batch" // only with batchedOutputs
+	batchesBad onBad = "counts-for-a-batch"
 )
 
 type sink string

@@ -88,6 +88,8 @@ func TestRules(t *testing.T) {
 
 		{"a bad record counts for a batch, so the last one is never full", "empty-object",
 			design{layout: layout{Layout: batchedOutputs}, Works: fullBatches, BatchSize: 4, Records: 12, Sink: toTopic, OnBad: batchesBad}, cell.Undecided, false, "past the bad record"},
+		{"the same with an output for each record", "garbage", design{Works: fullBatches, BatchSize: 4, OnBad: batchesBad, Key: true}, cell.Undecided, false, "past the bad record"},
+		{"the same with a timer, as advised", "garbage", design{Works: timedBatches, BatchSize: 4, FlushAfter: 3 * s, OnBad: batchesBad, Key: true}, cell.ExactlyOnce, false, ""},
 		{"the same batches stop at it", "empty-object",
 			design{layout: layout{Layout: batchedOutputs}, Works: fullBatches, BatchSize: 4, Records: 12, Sink: toTopic, OnBad: stopsAtBad}, cell.Blocked, false, "blocks its partition"},
 		{"a batch is committed before the bad record comes", "empty-object",
