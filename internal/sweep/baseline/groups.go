@@ -28,8 +28,14 @@ func commonGroups(a, b *recording.Recording) (groups map[trace.Partition][]strin
 				isSilent = true
 			}
 		}
+		if !isSilent || in.Committed <= 0 {
+			continue
+		}
+		if len(in.Groups) == 1 {
+			continue // the commit is the group's own, as when its last batch is full in only one run
+		}
 		isInput := slices.ContainsFunc(a.Fed, func(at trace.Location) bool { return at.Partition == p })
-		if isSilent && isInput && in.Committed > 0 && len(in.Groups) > 1 {
+		if isInput {
 			hasSilent = true
 		}
 	}

@@ -8,7 +8,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/program/pace"
 )
 
-// This file tells a program that waits for a full batch from one that is blocked. Both leave their last records unwritten and uncommitted.
+// This file decides whether a program is blocked or only waits for a full batch. In both cases, its last records have no output and no commit.
 
 // doubtAboutBatch returns a doubt if the records that a sink lacks may only wait for more input, or nil.
 func doubtAboutBatch(short *shortfall.Shortfall, r *recording.Recording, sink string, goal pace.Goal) *doubt {
