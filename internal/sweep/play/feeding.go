@@ -135,12 +135,27 @@ func (p *Player) FeedCalmly(n int) {
 			return isFedMore
 		}
 		hasWorked, isKnown := work(v)
-		return hasWorked && isKnown || p.Has(pace.Rested, v)
+		return hasWorked && isKnown || p.isResting(v, work)
 	})
 }
 
+// isResting reports whether a silent program has finished its input so far. It has not while it computes and a usual call is missing:
+// on a busy machine, a JVM may load classes for seconds at its first record.
+func (p *Player) isResting(v *stage.Snapshot, work workWatch) bool {
+	if !p.Has(pace.Rested, v) {
+		return false
+	}
+	if !p.recovery.isGoingOn {
+		return true
+	}
+	hasWorked, _ := work(v)
+	return hasWorked
+}
+
+type workWatch func(*stage.Snapshot) (hasWorked, isKnown bool)
+
 // watchWork returns Baseline.HasWorkedOn for the input so far. That is expensive, so it looks again only after the program has been active.
-func (p *Player) watchWork() func(*stage.Snapshot) (hasWorked, isKnown bool) {
+func (p *Player) watchWork() workWatch {
 	var looked time.Time
 	var hasWorked, isKnown bool
 	return func(v *stage.Snapshot) (bool, bool) {
@@ -156,6 +171,7 @@ func (p *Player) watchWork() func(*stage.Snapshot) (hasWorked, isKnown bool) {
 func (p *Player) WarmUp(input int) {
 	if p.Stage.Input.Fed() < input {
 		p.Stage.Input.Feed(input)
-		p.AwaitGoal(pace.Rested)
+		work := p.watchWork()
+		p.Await(func(v *stage.Snapshot) bool { return p.isResting(v, work) })
 	}
 }

@@ -71,6 +71,7 @@ type design struct {
 
 	Retrier     retrier       // with retriesByTopic, see TestRetryTopics
 	CallTimeout time.Duration // after which it gives a call up; a retry is then not repeated
+	ColdWork    time.Duration // for which a process computes at its first record, except in the first two runs of a sweep
 }
 
 type commits string

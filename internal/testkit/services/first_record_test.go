@@ -1,6 +1,7 @@
 package services
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -32,5 +33,36 @@ func TestServiceThatNeedsRecord(t *testing.T) {
 				t.Errorf("want only decided cells; pass: %t:\n%s", c.passes, s)
 			}
 		})
+	}
+}
+
+// warmUp computes, see design.ColdWork.
+func (s *service) warmUp() {
+	const slice = 10 * time.Millisecond
+	for s.world.serial > 2 && time.Duration(s.cpu.Load()) < s.ColdWork {
+		s.sleep(slice)
+		s.cpu.Add(int64(slice))
+	}
+}
+
+// TestSlowFirstRecord has a machine that becomes busy after the sweep has measured the program's pace. The same cells must hit the same records.
+func TestSlowFirstRecord(t *testing.T) {
+	cells := func(coldWork time.Duration) (all []string) {
+		s := sweepDesign(t, plain(design{ColdWork: coldWork}), only("STORE/after/cut"))
+		for _, c := range s.Cells {
+			for _, p := range c.Problems {
+				all = append(all, c.Name()+": "+p.Text)
+			}
+		}
+		return all
+	}
+	want := cells(0)
+	if len(want) == 0 {
+		t.Fatal("no cell finds the repeated charge")
+	}
+	for _, coldWork := range []time.Duration{1500 * time.Millisecond, 4 * time.Second, 15 * time.Second} {
+		if got := cells(coldWork); !slices.Equal(got, want) {
+			t.Errorf("after %s: got %q, want %q", coldWork, got, want)
+		}
 	}
 }

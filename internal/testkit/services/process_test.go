@@ -8,6 +8,7 @@ import (
 	"net/netip"
 	"runtime"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/program/process"
@@ -23,6 +24,7 @@ type proc struct {
 	exited chan struct{}
 	onTerm func() // is called in a thread
 	looked sync.Once
+	cpu    atomic.Int64 // nanoseconds
 
 	mu     sync.Mutex
 	code   int
@@ -158,7 +160,10 @@ const (
 func (p *proc) Exited() <-chan struct{} { return p.exited }
 func (p *proc) Kill()                   { p.die(killed) }
 
-func (p *proc) Usage() (process.Usage, bool) { return process.Usage{}, p.slowLook() > 0 }
+func (p *proc) Usage() (process.Usage, bool) {
+	cpu := time.Duration(p.cpu.Load())
+	return process.Usage{CPU: cpu}, cpu > 0 || p.slowLook() > 0
+}
 
 func (p *proc) Peers() []netip.AddrPort {
 	if p.slowLook() > 0 {

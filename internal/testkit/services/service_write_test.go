@@ -11,6 +11,7 @@ import (
 // This file has how a service writes an invoice, and what it does when that fails.
 
 func (s *service) bill(o order) {
+	s.warmUp()
 	s.sleep(s.WorkTime)
 	d := s.choose(o)
 	rate, attempts := s.rateOf(d, o), 0
