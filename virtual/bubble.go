@@ -6,12 +6,11 @@ import (
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
-	"time"
 )
 
-// inBubble calls f in virtual time, and returns the goroutines that were left behind. If f takes more real time than limit, it returns an
+// inBubble calls f in virtual time, and returns the goroutines that were left behind. If f exceeds its limit, it returns an
 // error and abandons f, because nothing outside a bubble can stop it.
-func inBubble(t *testing.T, limit time.Duration, f func()) (left goroutines, err error) {
+func inBubble(t *testing.T, limit *watchdog, f func()) (left goroutines, err error) {
 	bubble, ended := make(chan string, 1), make(chan any, 1)
 	var abandoned atomic.Bool
 	go func() {
@@ -24,17 +23,15 @@ func inBubble(t *testing.T, limit time.Duration, f func()) (left goroutines, err
 			}
 		})
 	}()
-	select {
-	case panicked := <-ended:
-		if panicked == nil {
-			return nil, nil
-		}
-		if strings.HasPrefix(fmt.Sprint(panicked), "deadlock:") { // synctest does not export the type
-			return goroutinesOf(<-bubble), nil
-		}
-		return nil, fmt.Errorf("virtual time did not start: %v", panicked)
-	case <-time.After(limit):
+	panicked, hasEnded := limit.await(ended)
+	switch {
+	case !hasEnded:
 		abandoned.Store(true)
-		return nil, fmt.Errorf("the run did not end within %s of real time\n%s", limit, goroutinesOf(<-bubble).whyTimeStops())
+		return nil, fmt.Errorf("the run did not end within %s of real time\n%s", limit.waited, goroutinesOf(<-bubble).whyTimeStops())
+	case panicked == nil:
+		return nil, nil
+	case strings.HasPrefix(fmt.Sprint(panicked), "deadlock:"): // synctest does not export the type
+		return goroutinesOf(<-bubble), nil
 	}
+	return nil, fmt.Errorf("virtual time did not start: %v", panicked)
 }

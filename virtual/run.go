@@ -29,7 +29,8 @@ type run struct {
 	grace     time.Duration
 	realTime  bool
 	realLimit time.Duration
-	pools     *pools // nil if they are not emptied
+	watchdog  *watchdog // play sets it in virtual time
+	pools     *pools    // nil if they are not emptied
 }
 
 // play makes the run.
@@ -40,7 +41,8 @@ func (r run) play(t *testing.T) (*result, error) {
 	defer r.pools.empty()
 	var played *result
 	var brokerErr error
-	left, err := inBubble(t, r.realLimit, func() {
+	r.watchdog = &watchdog{period: r.realLimit}
+	left, err := inBubble(t, r.watchdog, func() {
 		played, brokerErr = r.record()
 		time.Sleep(r.grace) // a closed client may still sleep in a backoff, and time stops when this function returns
 	})
@@ -107,6 +109,7 @@ func (r run) prepare(b *kafkatest.Broker) error {
 			return errors.New("the broker uses the network, which stops virtual time: remove Listen, HTTP, Registry and Upstream, or add the option virtual.RealTime(1)")
 		}
 		s.Faults.MaxOutageBytes.Store(maxOutageBytes)
+		r.watchdog.faults.Store(s.Faults)
 		s.Bootstrap = func() []string { return []string{nowhere} }
 	}
 	if r.cell != nil && ended.NeedsSeveralBatches(*r.cell) {

@@ -38,5 +38,8 @@ func limitOf(c cell.Cell, s *settings, base *result) time.Duration {
 // realLimit is the real time after which a run in virtual time is abandoned. A usual run takes milliseconds.
 const realLimit = 20 * time.Second
 
-// maxOutageBytes keeps a long outage within realLimit. For example, a client with a backoff of 10 ms compresses a record of 800 KB for each retry.
+// maxRealLimits is how often a run may get realLimit, see watchdog. Together they stay below the default timeout of go test.
+const maxRealLimits = 15
+
+// maxOutageBytes keeps a long outage quick. For example, a client with a backoff of 10 ms compresses a record of 800 KB for each retry.
 const maxOutageBytes = 64 << 20

@@ -34,7 +34,6 @@ var correctPrograms = []struct {
 	{"heartbeats", tier.Default, "all its records are equal, so the next one looks like a retry", func(t *testing.T) {
 		sweepProducer(t, sendHeartbeats, "exactly-once", deliveryLimit)
 	}},
-	// A run computes for seconds, so it could exceed its limit of real time beside other tests.
 	{"large-record", tier.Full, "it compresses 800 KB for each retry, with a backoff of 10 ms and no limit", sweepLargeRecord},
 	{"only-consumes", tier.Default, "it produces nothing", func(t *testing.T) {
 		fencepost.Sweep(t, consumeOneOrder, fencepost.SweepBroker(fencepost.Topic("orders", 1)))

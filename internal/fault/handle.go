@@ -43,6 +43,7 @@ func (in *Injector) injectBefore(ctx context.Context, req *wire.Request) wire.Re
 	if f == nil {
 		return in.injectAfter(ctx, req)
 	}
+	in.LastHit.Store(time.Now().UnixNano())
 	in.delay(ctx, req.Conn, f)
 	var reply wire.Reply
 	if f.rule.Delay > 0 && ctx.Err() != nil { // shutting down: do not begin the request
