@@ -27,7 +27,7 @@ func inBubble(t *testing.T, limit *watchdog, f func()) (left goroutines, err err
 	switch {
 	case !hasEnded:
 		abandoned.Store(true)
-		return nil, fmt.Errorf("the run did not end within %s of real time\n%s", limit.waited, goroutinesOf(<-bubble).whyTimeStops())
+		return nil, limit.failure(goroutinesOf(<-bubble))
 	case panicked == nil:
 		return nil, nil
 	case strings.HasPrefix(fmt.Sprint(panicked), "deadlock:"): // synctest does not export the type

@@ -11,7 +11,7 @@ import (
 
 const (
 	useRealTime  = "add the option virtual.RealTime(0)"
-	adviceOnSpin = "if it retries for ever without a pause, return an error that no retry cures, and stop when the context ends"
+	adviceOnSpin = "if it retries for ever without a pause, return an error that no retry cures, and stop when the context ends; if it is only slow, send fewer records"
 
 	// maxListed is the number of goroutines that a message names.
 	maxListed = 6

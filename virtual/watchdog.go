@@ -1,6 +1,7 @@
 package virtual
 
 import (
+	"fmt"
 	"sync/atomic"
 	"time"
 
@@ -14,8 +15,9 @@ type watchdog struct {
 	period time.Duration
 	faults atomic.Pointer[fault.Injector] // nil until the broker runs
 
-	waited  time.Duration
-	lastHit int64 // at the end of the last period
+	waited   time.Duration
+	lastHit  int64 // at the end of the last period
+	retrying bool  // in the last period
 }
 
 // await returns the next value of ended, or false if the run has exceeded its limit.
@@ -36,10 +38,19 @@ func (w *watchdog) await(ended <-chan any) (value any, ok bool) {
 func (w *watchdog) extend() bool {
 	w.waited += w.period
 	faults := w.faults.Load()
-	if faults == nil || w.waited >= maxRealLimits*w.period {
+	if faults == nil {
 		return false
 	}
-	earlier := w.lastHit
-	w.lastHit = faults.LastHit.Load()
-	return w.lastHit != earlier
+	lastHit := faults.LastHit.Load()
+	w.retrying, w.lastHit = lastHit != w.lastHit, lastHit
+	return w.retrying && w.waited < maxRealLimits*w.period
+}
+
+// failure explains why the run with these goroutines has exceeded its limit.
+func (w *watchdog) failure(all goroutines) error {
+	why := all.whyTimeStops()
+	if w.retrying { // so the time passes, and no goroutine is to blame
+		why = "the client was still retrying\nto do: send fewer or smaller records, raise its backoff, or leave the cell out with kafkatest.SweepSkip"
+	}
+	return fmt.Errorf("the run did not end within %s of real time\n%s", w.waited, why)
 }

@@ -3,6 +3,7 @@ package virtual
 import (
 	"context"
 	"slices"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -44,14 +45,17 @@ func TestWatchdog(t *testing.T) {
 				if _, ends := w.await(ended); ends != c.ends || time.Since(began) != c.waits {
 					t.Errorf("got %t after %s, want %t after %s", ends, time.Since(began), c.ends, c.waits)
 				}
+				if err := w.failure(nil); !c.ends && strings.Contains(err.Error(), "still retrying") != (name == "endless retries") {
+					t.Errorf("got %v", err)
+				}
 			})
 		})
 	}
 }
 
-// The watchdog sees the retries of a real client in both kinds of outage, and none when the outage is over.
+// The watchdog sees the retries of a real client in both kinds of outage and after lost responses, and none when the fault is over.
 func TestWatchdogSeesRetries(t *testing.T) {
-	for _, rule := range []string{"error NOT_LEADER_OR_FOLLOWER before produce for=3s", "outage 3s after produce"} {
+	for _, rule := range []string{"error NOT_LEADER_OR_FOLLOWER before produce for=3s", "outage 3s after produce", "disconnect after produce for=3s"} {
 		t.Run(rule, func(t *testing.T) {
 			w := &watchdog{period: realLimit}
 			var extended []bool

@@ -90,6 +90,7 @@ func (in *Injector) injectAfter(ctx context.Context, req *wire.Request) wire.Rep
 	if f == nil {
 		return reply
 	}
+	in.LastHit.Store(time.Now().UnixNano())
 	in.delay(ctx, req.Conn, f)
 	switch f.rule.Action {
 	case Drop:

@@ -49,7 +49,7 @@ type Injector struct {
 	FollowsRetries atomic.Bool
 	// MaxOutageBytes ends an outage that has rejected so many bytes of records. 0 is no limit.
 	MaxOutageBytes atomic.Int64
-	// LastHit is the Unix time in nanoseconds at which a rule with Phase Before, or an outage, has last hit a request.
+	// LastHit is the Unix time in nanoseconds at which a rule or an outage has last hit a request.
 	LastHit atomic.Int64
 
 	seed uint64
