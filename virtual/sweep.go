@@ -18,7 +18,8 @@ import (
 // its own broker in memory.
 //
 // produce must create its client, connect it with b.Dial, write the same records in every call, and close the client. Its context ends
-// after an hour of virtual time, or later if it sends many requests.
+// after an hour of virtual time, or later if it sends many requests. A call in virtual time gets 20 real seconds, and up to five minutes while
+// its client retries through a fault. If it takes longer, the sweep fails and runs no more cells.
 //
 // A cell fails unless every record is written exactly once, or produce returns an error. An error is right after a fatal error, an outage
 // or a fault at a commit. After another fault it is right if the client has sent the request again, if a second has passed, or if no record

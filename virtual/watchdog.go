@@ -48,9 +48,10 @@ func (w *watchdog) extend() bool {
 
 // failure explains why the run with these goroutines has exceeded its limit.
 func (w *watchdog) failure(all goroutines) error {
-	why := all.whyTimeStops()
+	const exceeded = "the run did not end within %s of real time\n%s"
 	if w.retrying { // so the time passes, and no goroutine is to blame
-		why = "the client was still retrying\nto do: send fewer or smaller records, raise its backoff, or leave the cell out with kafkatest.SweepSkip"
+		return fmt.Errorf(exceeded, w.waited,
+			"the client was still retrying\nto do: send fewer or smaller records, raise its backoff, or leave the cell out with kafkatest.SweepSkip")
 	}
-	return fmt.Errorf("the run did not end within %s of real time\n%s", w.waited, why)
+	return fmt.Errorf(exceeded, w.waited, all.whyTimeStops())
 }

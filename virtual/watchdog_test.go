@@ -16,15 +16,16 @@ import (
 
 func TestWatchdog(t *testing.T) {
 	for name, c := range map[string]struct {
-		takes time.Duration
-		hitAt func(second int64) int64 // the virtual time of the last hit
-		ends  bool
-		waits time.Duration
+		takes         time.Duration
+		hitAt         func(second int64) int64 // the virtual time of the last hit
+		ends          bool
+		waits         time.Duration
+		blamesRetries bool
 	}{
-		"slow retries":              {time.Minute, func(second int64) int64 { return second }, true, time.Minute},
-		"no fault":                  {time.Minute, func(int64) int64 { return 0 }, false, realLimit},
-		"retries without a backoff": {time.Minute, func(int64) int64 { return 1 }, false, 2 * realLimit},
-		"endless retries":           {time.Hour, func(second int64) int64 { return second }, false, 5 * time.Minute},
+		"slow retries":              {time.Minute, func(second int64) int64 { return second }, true, time.Minute, false},
+		"no fault":                  {time.Minute, func(int64) int64 { return 0 }, false, realLimit, false},
+		"retries without a backoff": {time.Minute, func(int64) int64 { return 1 }, false, 2 * realLimit, false},
+		"endless retries":           {time.Hour, func(second int64) int64 { return second }, false, 5 * time.Minute, true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) { // its time plays the real time
@@ -45,7 +46,7 @@ func TestWatchdog(t *testing.T) {
 				if _, ends := w.await(ended); ends != c.ends || time.Since(began) != c.waits {
 					t.Errorf("got %t after %s, want %t after %s", ends, time.Since(began), c.ends, c.waits)
 				}
-				if err := w.failure(nil); !c.ends && strings.Contains(err.Error(), "still retrying") != (name == "endless retries") {
+				if err := w.failure(nil); !c.ends && strings.Contains(err.Error(), "still retrying") != c.blamesRetries {
 					t.Errorf("got %v", err)
 				}
 			})
