@@ -1,0 +1,4 @@
+sweep:
+  command: ./producer
+  outage: 6m
+  forbid: [any-block]
