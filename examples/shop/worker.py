@@ -6,9 +6,7 @@ import sys
 
 import psycopg
 from confluent_kafka import Consumer
-
-# The SQLSTATEs of errors that are temporary, such as a deadlock, or would fail every event, such as a missing table.
-MUST_WAIT = ("08", "25006", "28", "40", "53", "55", "57", "42501", "42P01", "42703")
+from failures import must_wait
 
 
 def main() -> None:
@@ -37,7 +35,7 @@ def main() -> None:
         except Exception as error:
             if db.broken:
                 raise  # The next start reads the event again.
-            if isinstance(error, psycopg.Error) and (error.sqlstate or "").startswith(MUST_WAIT):
+            if isinstance(error, psycopg.Error) and must_wait(error.sqlstate):
                 raise
             print("setting an event aside:", repr(error), file=sys.stderr)
             db.execute("insert into dead_letters values (%s)", (message.value(),))

@@ -175,7 +175,7 @@ func (d driver) with(arguments ...string) driver {
 // dependency returns the value of --dependency for the URL of a database.
 func (d driver) dependency(database string) string {
 	if d.jdbc != "" {
-		return "SPRING_DATASOURCE_URL=" + jdbcURL(d.jdbc, database)
+		return "SPRING_DATASOURCE_URL=" + servertest.JDBC(d.jdbc, database)
 	}
 	return "DATABASE_URL=" + database
 }
@@ -237,14 +237,4 @@ func wantStory(t *testing.T, r result.Result, parts ...string) {
 	if len(parts) > 0 {
 		t.Errorf("the story has no line with %q:\n%s", parts[0], strings.Join(lines, "\n"))
 	}
-}
-
-// jdbcURL returns the URL of a database of servertest.User for a JDBC driver.
-func jdbcURL(driver, database string) string {
-	u, _ := url.Parse(database)
-	password := url.QueryEscape(servertest.Password)
-	if driver == "mariadb" { // it does not decode values
-		password = servertest.Password
-	}
-	return fmt.Sprintf("jdbc:%s://%s%s?password=%s&user=%s", driver, u.Host, u.Path, password, servertest.User)
 }

@@ -71,7 +71,7 @@ func sweepH2Recipe(t *testing.T, pg *servertest.Postgres, env []string, flags ..
 	const prelude = `set -ef; cd "$1"; binary=$2 flags=$3
 		fencepost() { shift; "$binary" sweep --output json $flags "$@" >report.json; }
 	`
-	database := jdbcURL("postgresql", pg.NewDatabase(t, "")) + "&sslmode=disable" // Java rejects the server's certificate, which has no issuer
+	database := servertest.JDBC("postgresql", pg.NewDatabase(t, "")) + "&sslmode=disable" // Java rejects the server's certificate, which has no issuer
 	script := prelude + strings.ReplaceAll(recipe[1], address, database)
 	p := commandtest.Start(t, env, "", "sh", "-c", script, "sh", dir, commandtest.Path(t), strings.Join(flags, " "))
 	<-p.Ended

@@ -12,7 +12,7 @@ import threading
 import urllib.error
 import urllib.request
 
-from confluent_kafka import Consumer, KafkaError, Message, Producer
+from confluent_kafka import Consumer, KafkaError, KafkaException, Message, Producer
 
 BROKERS = os.environ["KAFKA_BOOTSTRAP_SERVERS"]
 CHARGES_URL = os.environ["PAYMENTS_URL"] + "/charges"
@@ -26,16 +26,26 @@ def charge(value: bytes) -> None:
     urllib.request.urlopen(request, timeout=5).close()
 
 
+def send_dead_letter(value: bytes | None, key: bytes | None) -> KafkaError | None:
+    results: list[KafkaError | None] = []
+    try:
+        dead_letters.produce("orders.dead-letters", value, key, on_delivery=lambda error, _: results.append(error))
+    except KafkaException as rejected:  # by the client, as above its own limit of the size
+        results.append(rejected.args[0])
+    dead_letters.flush()
+    return results[0]
+
+
 def set_aside(message: Message) -> bool:
     """Returns whether the dead letter is stored."""
-    results: list[KafkaError | None] = []
-    dead_letters.produce(
-        "orders.dead-letters", message.value(), message.key(), on_delivery=lambda error, _: results.append(error)
-    )
-    dead_letters.flush()
-    if results != [None]:
-        print("the dead letter is not stored:", results, file=sys.stderr)
-    return results == [None]
+    error = send_dead_letter(message.value(), message.key())
+    if error is not None and error.code() == KafkaError.MSG_SIZE_TOO_LARGE:
+        # No retry makes it fit, so store only where the record is.
+        position = f"too large: {message.topic()}-{message.partition()}@{message.offset()}"
+        error = send_dead_letter(position.encode(), None)
+    if error is not None:
+        print("the dead letter is not stored:", error, file=sys.stderr)
+    return error is None
 
 
 def must_wait(error: Exception) -> bool:
