@@ -39,6 +39,12 @@ var differences = []difference{
 		reason:    "the result should not depend on timing",
 	},
 	{
+		situation: "the response to EndTxn",
+		kafka:     "may come before the markers are written, so a consumer with `read_committed` may not see the records right after the commit",
+		ours:      "comes after the markers, so that consumer sees them at once. A test that reads without waiting passes here, and can fail on Kafka",
+		reason:    "the result should not depend on timing",
+	},
+	{
 		situation: "the first rebalance of a classic group",
 		kafka:     "waits 3 s for more members (`group.initial.rebalance.delay.ms`)",
 		ours:      "does not wait. If a test relies on that time, use `--fault 'delay 3s before join_group times=all'`",
