@@ -2,6 +2,7 @@ package kafkatest
 
 import (
 	"fmt"
+	"maps"
 	"math"
 	"net"
 	"slices"
@@ -152,10 +153,18 @@ func Identity(part string) Option {
 }
 
 // Expect sets the delivery guarantee that the verdict and Broker.Check demand: "exactly-once", the default, or
-// "at-least-once". At least once, duplicates are reported and do not fail.
+// "at-least-once". At least once, duplicates are reported and do not fail. "audit=at-least-once" sets it for one topic.
 func Expect(guarantee string) Option {
 	return func(c *server.Config) (err error) {
-		c.Criteria.Expect, err = verdict.ParsePromise(guarantee)
+		i := strings.LastIndexByte(guarantee, '=')
+		if i <= 0 {
+			c.Criteria.Expect, err = verdict.ParsePromise(guarantee)
+			return err
+		}
+		promises := map[string]verdict.Promise{} // a copy, because a scenario starts from the broker's options
+		maps.Copy(promises, c.Criteria.ExpectIn)
+		promises[guarantee[:i]], err = verdict.ParsePromise(guarantee[i+1:])
+		c.Criteria.ExpectIn = promises
 		return err
 	}
 }

@@ -136,6 +136,9 @@ func (f *commonFlags) options(changed func(flag string) bool, run string) (o []f
 	if f.expect.all != "" && f.expect.all != expectNothing {
 		o = append(o, fencepost.Expect(f.expect.all))
 	}
+	for _, promise := range f.expect.outputs {
+		o = append(o, fencepost.Expect(naming.InRun(promise, run)))
+	}
 	for _, pattern := range f.ignore {
 		o = append(o, fencepost.Ignore(pattern))
 	}

@@ -56,7 +56,7 @@ var flagUses = map[string]string{
 
 	"list": "++++xx", "only=*": "++++xx", "repeat=2": "++++xx", "max-kinds=5": "ww++xx", "disturb=true": "xw+xxx", "response=API=DIR/in.jsonl": "xw++xx", "delay=1s": "++wwxx", "outage=1s": "++wwxx",
 
-	"expect=out=at-least-once": "w+++w+", "last=out": ">+++w+", "given-up=FAILED": "w+++xx", "allow=kill": "++++xx", "records=out=COUNT": "++++++",
+	"expect=out=at-least-once": "++++++", "last=out": ">+++w+", "given-up=FAILED": "w+++xx", "allow=kill": "++++xx", "records=out=COUNT": "++++++",
 	"ignore=other": "++++++", "identity=key": "+++w++", "strict": "+w++++", "ordered": "+w+w++",
 
 	"forbid=undecided": "++++xx", "baseline": "++++xx", "verbose": "++++xx", "output=text": "++++++", "report": "++++++",

@@ -1,6 +1,7 @@
 package ended
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -63,7 +64,7 @@ func Judge(c cell.Cell, end End, v *verdict.Report, promise verdict.Promise) (o 
 
 // outcomeOfFailure returns the outcome if the program has failed, or if its verdict has not passed.
 func outcomeOfFailure(c cell.Cell, end End, v *verdict.Report, promise verdict.Promise) cell.Outcome {
-	unnoticed := worstOf(forbidden(unnoticedKinds, promise), v)
+	unnoticed := worstForbidden(unnoticedKinds, v, promise)
 	switch {
 	case end.Hung && !IsLenient(c):
 		return cell.Hung
@@ -76,7 +77,7 @@ func outcomeOfFailure(c cell.Cell, end End, v *verdict.Report, promise verdict.P
 	case v.State == verdict.Pending:
 		return cell.CouldNotRun // there were too many records to decide; the report says so
 	}
-	if worst := worstOf(forbidden(verdict.Kinds, promise), v); worst != cell.ExactlyOnce {
+	if worst := worstForbidden(verdict.Kinds, v, promise); worst != cell.ExactlyOnce {
 		return worst
 	}
 	return cell.InDoubt
@@ -97,7 +98,14 @@ func HasKind(v *verdict.Report, k verdict.Kind) bool {
 	return slices.ContainsFunc(v.Topics, func(t verdict.Topic) bool { return t.Totals[k] > 0 })
 }
 
-// forbidden returns the kinds that break a promise.
-func forbidden(kinds []verdict.Kind, promise verdict.Promise) []verdict.Kind {
-	return slices.DeleteFunc(slices.Clone(kinds), promise.Allows)
+// worstForbidden is worstOf for the findings that break the promise of their topic. promise is that of a topic without its own.
+func worstForbidden(kinds []verdict.Kind, v *verdict.Report, promise verdict.Promise) cell.Outcome {
+	for _, k := range kinds {
+		for _, t := range v.Topics {
+			if t.Totals[k] > 0 && !cmp.Or(verdict.PromiseOf(t), promise).Allows(k) {
+				return cell.OutcomeOfKind(k)
+			}
+		}
+	}
+	return cell.ExactlyOnce
 }

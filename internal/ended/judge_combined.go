@@ -48,8 +48,8 @@ func isUncounted(t verdict.Topic) bool { return t.Expected == nil }
 // damageDespiteSuccess returns what is wrong with the records of a program that has reported a success, or ExactlyOnce. A duplicate comes before
 // a loss, because users allow the loss if their program keeps the record.
 func damageDespiteSuccess(v *verdict.Report, promise verdict.Promise) cell.Outcome {
-	kinds := append(forbidden(unnoticedKinds, promise), verdict.Missing, verdict.Skipped, verdict.NeverCommitted)
-	if worst := worstOf(kinds, v); worst != cell.ExactlyOnce {
+	kinds := slices.Concat(unnoticedKinds, []verdict.Kind{verdict.Missing, verdict.Skipped, verdict.NeverCommitted})
+	if worst := worstForbidden(kinds, v, promise); worst != cell.ExactlyOnce {
 		return worst
 	}
 	// For example, the program stops at an unconfirmed record, or sends it again with a new time in its value.

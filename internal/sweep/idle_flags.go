@@ -1,11 +1,11 @@
 package sweep
 
 import (
-	"maps"
-	"slices"
-
+	"github.com/fencepostmq/fencepost/internal/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
+	"github.com/fencepostmq/fencepost/internal/sweep/compare/naming"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
+	"github.com/fencepostmq/fencepost/internal/text"
 )
 
 // This file warns of flags that a kind of program cannot use. They are no errors, because released commands have them.
@@ -37,7 +37,7 @@ func (o *Options) idleInSweep(b *baseline.Baseline) []string {
 		noVerdict   = " on the cells, because the outputs of this program are compared, and its verdict counts only without faults"
 	)
 	ends, isApplication, criteria := b.Program == spec.Ends, b.Program == spec.Application, b.Survey.Criteria
-	allowsDuplicates := slices.Contains(slices.Collect(maps.Values(b.Spec.Duplicates)), true)
+	unwritten := unwrittenPromises(b)
 	return warningsOf([]idleFlag{
 		o.idleForeignWrites(),
 		{len(o.MayConnect) > 0 && !o.Confine, "--may-connect has no effect without --confine: the program can reach any server"},
@@ -50,7 +50,7 @@ func (o *Options) idleInSweep(b *baseline.Baseline) []string {
 		{ends && o.Wait > 0, "--wait has no effect" + itEnds},
 		{ends && o.AbortTransactions, "--abort-transactions has no effect unless a rule of your scenario kills the program, because it ends by itself"},
 		{!b.Compares() && len(o.GivenUp) > 0, "--given-up has no effect" + onlyVerdict},
-		{!b.Compares() && len(o.Promises) > 0 && (b.Reference == nil || allowsDuplicates), "--expect has no effect for a single output" + onlyVerdict},
+		{len(unwritten) > 0, "--expect has no effect for " + text.Printable(text.JoinAnd(unwritten)) + ", because the program writes no such topic"},
 		{ends && b.Compares() && b.Survey.Ordered, "--ordered has no effect" + noVerdict},
 		{ends && b.Compares() && criteria.Strict, "--strict has no effect" + noVerdict + "; it only rejects an error before the first record"},
 		{!ends && o.Delay != 0 && o.Delay != DefaultDelay, "--delay has no effect, because only a program that ends has cells with a delay"},
@@ -58,6 +58,14 @@ func (o *Options) idleInSweep(b *baseline.Baseline) []string {
 		{isApplication && b.Survey.Ordered, "--ordered has no effect with --requests"},
 		{isApplication && !criteria.Identity.Empty(), "--identity has no effect with --requests"},
 	})
+}
+
+// unwrittenPromises returns the names in --expect that are no topics of a program which the verdict judges. For others, such a name is an error.
+func unwrittenPromises(b *baseline.Baseline) []string {
+	if b.Compares() {
+		return nil
+	}
+	return lists.Filter(b.Spec.PromisedNames(), func(name string) bool { return b.Profile.Workload.Records[naming.InRun(name, b.Run)] == 0 })
 }
 
 // IdleInSingleRun returns a warning for each flag that has no effect in a single run.
@@ -72,6 +80,5 @@ func (o *Options) IdleInSingleRun() []string {
 		{lacksInput && o.CallsKey != "", "--calls-key has no effect" + notCompared},
 		{lacksInput && o.Effects != "", "--effects has no effect but to allow a run without records" + notCompared},
 		{lacksInput && len(o.Last) > 0, "--last has no effect" + notCompared},
-		{lacksInput && len(o.Promises) > 0, "--expect has no effect for a single output" + notCompared},
 	})
 }

@@ -48,7 +48,8 @@ var states = []State{ExactlyOnce, AtLeastOnce, Pending, NotExactlyOnce}
 // Criteria is what a user has said about the records of a run. The zero value judges all topics as exactly once.
 type Criteria struct {
 	Expect   Promise
-	Ignore   []string // patterns of topics that are not judged, see Ignores
+	ExpectIn map[string]Promise `json:",omitempty"` // for single topics, in place of Expect
+	Ignore   []string           // patterns of topics that are not judged, see Ignores
 	Identity identity.Set
 	Strict   bool // see Query
 }
@@ -58,6 +59,18 @@ func (c Criteria) IdentityOf(topic string) identity.Identity {
 	id, _ := c.Identity.For(topic)
 	return id
 }
+
+// QueryUnder returns a query with the criteria for all that it leaves open.
+func QueryUnder(q Query, c Criteria) Query {
+	if q.Expect == "" {
+		q.Expect, q.expectIn = c.Expect, c.ExpectIn
+	}
+	q.Ignore, q.Strict = slices.Concat(q.Ignore, c.Ignore), q.Strict || c.Strict
+	return q
+}
+
+// PromiseOf returns the promise that a topic was judged by.
+func PromiseOf(t Topic) Promise { return t.promise }
 
 // AllIgnored explains a run in which only ignored topics have batches.
 const AllIgnored = "nothing was judged, because every topic with records is ignored"

@@ -256,6 +256,8 @@ type Query struct {
 	// Records has the expected number of records for topics. It overrides what
 	// the broker expects.
 	Records map[string]uint64
+
+	expectIn map[string]Promise // see Criteria
 }
 
 // ParseRecords reads the expected number of records of a topic, written TOPIC=N.

@@ -127,10 +127,11 @@ const ExpiredText = "older than the topic's retention.ms on arrival, and so due 
 	"leave the timestamp to the client, or set message.timestamp.type=LogAppendTime"
 
 func newTopic(run *Run, o *Observed, found *check.Topic, groups []*check.Group, q Query) Topic {
+	promise := cmp.Or(q.expectIn[o.Name], q.Expect)
 	t := Topic{
 		Name: o.Name, Deleted: o.Deleted, Seed: run.Seed, Counts: o.Counts, Expected: o.Expected, Pending: found.Pending + o.InFlight,
-		Totals: map[Kind]int{}, Findings: []Finding{}, Doubts: describeDoubts(found.Doubts, q.Expect),
-		severalPartitions: o.SeveralPartitions, promise: q.Expect, final: q.Final, strict: q.Strict,
+		Totals: map[Kind]int{}, Findings: []Finding{}, Doubts: describeDoubts(found.Doubts, promise),
+		severalPartitions: o.SeveralPartitions, promise: promise, final: q.Final, strict: q.Strict,
 		committed: uint64(run.Log.Visible[o.Topic]), read: len(groups) > 0,
 	}
 	t.addFindings(found, groups)

@@ -1,7 +1,6 @@
 package journal
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -121,8 +120,8 @@ func (j *Journal) report(ctx context.Context, q verdict.Query, final bool, scan 
 	j.readEnds(ctx)
 	j.mu.Lock()
 	c := j.state.criteria
-	q.Expect, q.Ignore = cmp.Or(q.Expect, c.Expect), slices.Concat(q.Ignore, c.Ignore)
-	q.Ordered, q.Strict = q.Ordered || j.options.Ordered, q.Strict || c.Strict
+	q = verdict.QueryUnder(q, c)
+	q.Ordered = q.Ordered || j.options.Ordered
 	run, limits, undecided := j.runLocked(q, upTo), j.state.describeLimits(), j.state.untrackedBatches > 0
 	j.mu.Unlock()
 	j.endRead()
