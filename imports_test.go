@@ -70,7 +70,7 @@ var allowedImports = map[string][]string{
 
 	"internal/schema":     {"internal/readback"},
 	"internal/dotenv":     {},
-	"internal/project":    inSweep("guard/confine dependency/address compare/naming dependency/originals compare/phrase guard/realdata model/spec", "internal/dotenv", "internal/project/compose", "internal/sweep"),
+	"internal/project":    inSweep("guard/confine dependency/address compare/naming dependency/originals compare/phrase guard/realdata model/spec faults", "internal/dotenv", "internal/project/compose", "internal/sweep"),
 	"internal/recordfile": {"internal/readback", "internal/schema"},
 
 	// It has a Kafka client, and sees requests.

@@ -20,6 +20,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/readback"
 	"github.com/fencepostmq/fencepost/internal/server"
 	"github.com/fencepostmq/fencepost/internal/sweep"
+	"github.com/fencepostmq/fencepost/internal/sweep/compare/naming"
 	"github.com/fencepostmq/fencepost/internal/sweep/flagtable"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
@@ -184,7 +185,7 @@ func (p *Program) sweep(ctx context.Context, t TB, c *sweepConfig) (*result.Resu
 			t.Logf("fencepost: %s", step.Note)
 		}
 	}
-	o.Schemas, o.Start = registryOf(broker).flags, launcher(c.Broker)
+	o.Schemas, o.Start = registryOf(broker).flags, launcher(c.Broker, o.Promises)
 	o.Secrets = append(broker.Users.Passwords(), configs.Secrets(broker.BrokerConfigs)...)
 	for _, pattern := range slices.Concat(c.Only, c.Skip) {
 		if err := sweep.CheckPattern(&o.Program, pattern); err != nil {
@@ -258,21 +259,29 @@ func (p *Program) inputs(dir string) (inputs []string, err error) {
 }
 
 // launcher returns the function that starts the broker of one run.
-func launcher(options []Option) func(stage.Launch) (play.Broker, error) {
+func launcher(options []Option, promises []string) func(stage.Launch) (play.Broker, error) {
 	return func(l stage.Launch) (play.Broker, error) {
-		return startRun(l, append([]Option{Seed(sweep.DefaultSeed)}, options...)...)
+		all := append([]Option{Seed(sweep.DefaultSeed)}, options...)
+		for _, promise := range promises {
+			all = append(all, Expect(naming.InRun(promise, l.Run)))
+		}
+		return startRun(l, all...)
 	}
 }
 
 // repeatInGo returns the options of a sweep that repeats a finding.
 func repeatInGo(repeat result.Repeat) string {
-	var names []string
-	for _, name := range repeat.Only {
-		names = append(names, strconv.Quote(name))
-	}
-	options := "fencepost.SweepOnly(" + strings.Join(names, ", ") + ")"
-	if repeat.ForbidsBlocked {
-		options += `, and Forbid: []string{"any-block"} in the Program`
+	options := "fencepost.SweepOnly(" + quotedList(repeat.Only) + ")"
+	if forbidden := repeat.Forbidden(); len(forbidden) > 0 {
+		options += ", and Forbid: []string{" + quotedList(forbidden) + "} in the Program"
 	}
 	return options
+}
+
+func quotedList(names []string) string {
+	var quoted []string
+	for _, name := range names {
+		quoted = append(quoted, strconv.Quote(name))
+	}
+	return strings.Join(quoted, ", ")
 }

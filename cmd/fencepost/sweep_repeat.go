@@ -7,7 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/model/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
 	"github.com/fencepostmq/fencepost/internal/text"
 	"github.com/spf13/pflag"
@@ -52,8 +51,8 @@ func repeatFlags(repeat result.Repeat) (words []string) {
 	for _, name := range repeat.Only {
 		words = append(words, "--only", name)
 	}
-	if repeat.ForbidsBlocked {
-		words = append(words, "--forbid", note.AnyBlock)
+	for _, name := range repeat.Forbidden() {
+		words = append(words, "--forbid", name)
 	}
 	return words
 }

@@ -43,6 +43,8 @@ func validInserts(records []*kgo.Record) (inserts []statement) {
 		switch err := json.Unmarshal(r.Value, &o); {
 		case err != nil:
 			log.Print(err)
+		case o.ID != "" && isMySQL: // INSERT IGNORE would cut a long text
+			inserts = append(inserts, statement{"INSERT INTO inbox (order_id) VALUES ($1) ON DUPLICATE KEY UPDATE order_id = order_id", o.ID})
 		case o.ID != "":
 			inserts = append(inserts, statement{"INSERT INTO inbox (order_id) VALUES ($1) ON CONFLICT DO NOTHING", o.ID})
 		case bug == "exits-if-incomplete":

@@ -7,6 +7,7 @@ import (
 	"log"
 	"strings"
 
+	"github.com/go-sql-driver/mysql"
 	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
@@ -15,6 +16,10 @@ import (
 func init() {
 	designs["stock"] = func() { handleValid(reserve) }
 	designs["meter"] = func() { handleValid(storeReading) }
+	designs["freezes"] = func() { handleValid(bookUnlessFrozen) }
+	designs["sequence"] = func() { handleValid(bookInSequence) }
+	designs["seats"] = func() { handleValid(issueTickets) }
+	designs["prices"] = func() { handleValid(storePrice) }
 }
 
 var errIncomplete = errors.New("a field is missing")
@@ -36,8 +41,11 @@ func handleValid[T any](handle func(T) error) {
 	})
 }
 
-// isDataException reports whether PostgreSQL has rejected a value, such as a text with a zero byte.
+// isDataException reports whether the database has rejected a value, such as a text with a zero byte.
 func isDataException(err error) bool {
+	if rejected, ok := errors.AsType[*mysql.MySQLError](err); ok {
+		return string(rejected.SQLState[:2]) == "22"
+	}
 	var rejected *pgconn.PgError
 	return errors.As(err, &rejected) && strings.HasPrefix(rejected.Code, "22")
 }
@@ -86,4 +94,82 @@ func storeReading(r reading) error {
 		}
 		return statement{"INSERT INTO readings VALUES ($1, $2, $3)", r.Meter, r.Seq.String(), r.Watts.String()}.runIn(tx)
 	})
+}
+
+type booking struct {
+	ID, Customer      string
+	Cents, Seq, Seats int64
+}
+
+// storeBooking stores a booking, or a dead letter if the database rejects it.
+func storeBooking(tx *sql.Tx, b booking) error {
+	if err := (statement{"SAVEPOINT booking"}).runIn(tx); err != nil {
+		return err
+	}
+	err := statement{"INSERT INTO bookings VALUES ($1, $2, $3) ON CONFLICT DO NOTHING", b.ID, b.Customer, b.Cents}.runIn(tx)
+	if !isDataException(err) {
+		return err
+	}
+	if err := (statement{"ROLLBACK TO booking"}).runIn(tx); err != nil {
+		return err
+	}
+	return statement{"INSERT INTO dead_letters VALUES ($1)", []byte(b.ID)}.runIn(tx)
+}
+
+// bookUnlessFrozen freezes an account at a huge amount, and books nothing for it from then on.
+func bookUnlessFrozen(b booking) error {
+	if b.ID == "" {
+		return errIncomplete
+	}
+	if b.Cents > 1_000_000 {
+		return statement{"INSERT INTO frozen VALUES ($1) ON CONFLICT DO NOTHING", b.Customer}.run()
+	}
+	return inTransaction(database, func(tx *sql.Tx) error {
+		var isFrozen bool
+		err := statement{"SELECT EXISTS (SELECT FROM frozen WHERE customer = $1)", b.Customer}.scan(tx, &isFrozen)
+		if err != nil || isFrozen {
+			return err
+		}
+		return storeBooking(tx, b)
+	})
+}
+
+// bookInSequence drops a booking unless its sequence number is the highest so far. A dead letter uses its number up, too.
+func bookInSequence(b booking) error {
+	if b.ID == "" {
+		return errIncomplete
+	}
+	return inTransaction(database, func(tx *sql.Tx) error {
+		err := statement{"UPDATE meters SET seq = $1 WHERE seq < $1", b.Seq}.change(tx, sql.ErrNoRows)
+		if errors.Is(err, sql.ErrNoRows) {
+			return nil
+		}
+		if err != nil {
+			return err
+		}
+		return storeBooking(tx, b)
+	})
+}
+
+// issueTickets builds a row for each seat.
+func issueTickets(b booking) error {
+	if b.ID == "" {
+		return errIncomplete
+	}
+	if b.Seats > 10_000_000 {
+		return errors.New("out of memory") // in place of filling it
+	}
+	var rows []statement
+	for seat := range b.Seats {
+		rows = append(rows, statement{"INSERT INTO tickets VALUES ($1, $2) ON CONFLICT DO NOTHING", b.ID, seat})
+	}
+	return transact(rows...)
+}
+
+// storePrice keeps the last price of each item. It stores no text, so the database accepts any copy of a record.
+func storePrice(p struct{ Item, Cents int64 }) error {
+	if p.Item == 0 {
+		return errIncomplete
+	}
+	return statement{"INSERT INTO prices VALUES ($1, $2) ON CONFLICT (item) DO UPDATE SET cents = excluded.cents", p.Item, p.Cents}.run()
 }

@@ -8,7 +8,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
+	"github.com/fencepostmq/fencepost/internal/testkit/servertest"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
 
@@ -66,4 +68,53 @@ func TestDependencyBadRecordWithoutOutput(t *testing.T) {
 			}
 		})
 	}
+}
+
+// TestDependencyCopiedRecord has right programs for which the numbers of a copy mean something. TestCorrectPrograms has their whole sweeps.
+func TestDependencyCopiedRecord(t *testing.T) {
+	t.Parallel()
+	for design, input := range map[string]func(*testing.T) string{"sequence": bookings, "prices": prices} {
+		t.Run(design, func(t *testing.T) {
+			tier.Need(t, tier.EndToEnd)
+			t.Parallel()
+			sweepWhole(t, design, input(t), withTables(t, "thresholds.sql"), "--only=unstorable")
+		})
+	}
+}
+
+func TestDependencyHugeNumbers(t *testing.T) {
+	t.Parallel()
+	const offer = "(use --only '*' --only huge-numbers --forbid huge-numbers)"
+	for _, c := range []struct {
+		name, design, flags string
+		tier                tier.Tier
+		input               func(*testing.T) string
+		code                int
+		says, lacks         string
+	}{
+		{"it only warns", "freezes", "--only huge-numbers --strict --forbid differs", tier.EndToEnd, bookings, 0, "(to fail for this: --forbid huge-numbers)", offer},
+		{"it is forbidden", "freezes", "--only input/before --forbid huge-numbers", tier.Full, bookings, 1, "/first --forbid huge-numbers", offer},
+		{"a text can change", "freezes", "--only unstorable", tier.Full, bookings, 0, "PASSED", "huge-numbers"},
+		{"no text can change", "meter", "--only unstorable", tier.EndToEnd, func(t *testing.T) string {
+			return twelveRecords(t, `{"meter": "hall", "seq": 10%02[1]d, "watts": 7%02[1]d5}`)
+		}, 0, offer, "to fail for this"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			tier.Need(t, c.tier)
+			t.Parallel()
+			flags := append(strings.Fields(c.flags), c.input(t), withTables(t, "thresholds.sql"))
+			code, p := commandtest.Run(t, slices.Concat([]string{"sweep"}, flags, service(t, c.design, ""))...)
+			if out := p.Stdout.String(); code != c.code || !strings.Contains(out, c.says) || strings.Contains(out, c.lacks) {
+				t.Errorf("exit code %d, want %d with %q and without %q:\n%s%s", code, c.code, c.says, c.lacks, out, p.Stderr.String())
+			}
+		})
+	}
+}
+
+// TestMySQLUnstorable needs a long text, because these servers store a zero byte.
+func TestMySQLUnstorable(t *testing.T) {
+	t.Parallel()
+	database := servertest.StartMySQL(t).NewDatabase(t, "CREATE TABLE inbox (order_id varchar(255) PRIMARY KEY)")
+	flags := []string{"--only=unstorable", "--input=orders=" + ordersFile(t), "--dependency=DATABASE_URL=" + database}
+	wantFinding(t, sweepCommand(t, nil, flags, service(t, "sql-validates", "drops-poll")), cell.Lost, "id=(a text of 4000 characters)")
 }

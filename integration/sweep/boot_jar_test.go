@@ -47,6 +47,7 @@ func TestBootJar(t *testing.T) {
 		"the program fails":                 {extracted: "false", starts: "tool given extracted given given", says: again},
 		"a file beside the jar":             {extracted: `test -f "$(dirname "$2")/java"`, starts: "tool given extracted extracted"},
 		"only a fault shows the difference": {extracted: "idempotence=false", starts: "tool given extracted extracted given given given", says: again},
+		"a permanent error":                 {flags: []string{"--only", "produce/before/fatal/first", "--parallel", "1"}, starts: "tool given extracted given extracted"},
 		"the program differs":               {extracted: "produce b", starts: "tool given extracted given given", says: again},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -70,7 +71,7 @@ func TestBootJar(t *testing.T) {
 			if got := strings.Join(strings.Fields(string(starts)), " "); got != c.starts {
 				t.Errorf("the starts are %q, want %q: %v", got, c.starts, err)
 			}
-			if slices.Contains(r.Tuned, "the Spring Boot jar is extracted") != strings.HasSuffix(c.starts, "extracted") {
+			if slices.Contains(r.Tuned, "the Spring Boot jar is extracted") != (c.says == "" && strings.Contains(c.starts, "extracted")) {
 				t.Errorf("the report says %q", r.Tuned)
 			}
 		})

@@ -9,7 +9,9 @@ import (
 
 	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
 	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
+	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
 
@@ -58,6 +60,21 @@ var correctPrograms = []struct {
 		input := twelveRecords(t, `{"meter": "hall", "seq": 10%02[1]d, "watts": 7%02[1]d5}`)
 		sweepWhole(t, "meter", input, withTables(t, "thresholds.sql"), "--forbid=blocked")
 	}},
+	{"freezes", tier.Full, "a huge amount freezes an account, whose later records it then skips", func(t *testing.T) {
+		sweepWhole(t, "freezes", bookings(t), withTables(t, "thresholds.sql"))
+	}},
+	{"sequence", tier.Full, "it drops repeats by its highest sequence number, which a dead letter raises, too", func(t *testing.T) {
+		sweepWhole(t, "sequence", bookings(t), withTables(t, "thresholds.sql"))
+	}},
+	{"seats", tier.Full, "it builds a row for each seat, so a huge number takes all its memory", func(t *testing.T) {
+		sweepWhole(t, "seats", bookings(t), withTables(t, "thresholds.sql"), "--forbid=any-block")
+	}},
+	{"prices", tier.Full, "its ids are numbers and it stores no text, so the copy of an old record brings an old price back", func(t *testing.T) {
+		sweepWhole(t, "prices", prices(t), withTables(t, "thresholds.sql"), "--expect=at-least-once")
+	}},
+	{"audit", tier.Full, "it is a producer that repeats the record of one topic after a timeout", func(t *testing.T) {
+		wantWholePass(t, sweepAudit(t, "--expect=audit=at-least-once"))
+	}},
 	{"loader", tier.Full, "it commits before its work, but starts from a position that it stores with its rows", func(t *testing.T) {
 		sweepWhole(t, "loader", "--input=orders="+ordersFile(t), withTables(t, "schema.sql", "loader.sql"), "--ignore=progress")
 	}},
@@ -87,7 +104,11 @@ func TestCorrectPrograms(t *testing.T) {
 // sweepWhole fails unless a design of ../service passes its sweep.
 func sweepWhole(t *testing.T, design string, flags ...string) {
 	t.Helper()
-	r := sweepCommand(t, nil, flags, service(t, design, ""))
+	wantWholePass(t, sweepCommand(t, nil, flags, service(t, design, "")))
+}
+
+func wantWholePass(t *testing.T, r result.Result) {
+	t.Helper()
 	outcomes := map[cell.Outcome]int{}
 	for _, c := range r.Cells {
 		outcomes[c.Outcome]++
@@ -113,4 +134,31 @@ func twelveRecords(t *testing.T, format string) string {
 		fmt.Fprintf(&lines, format+"\n", n)
 	}
 	return "--input=orders=" + commandtest.WriteFile(t, "orders.jsonl", lines.String())
+}
+
+// bookings returns the flag for the input of the designs that book.
+func bookings(t *testing.T) string {
+	var lines strings.Builder
+	for n := 1; n <= 12; n++ {
+		const format = `{"id": "o-%d", "customer": %q, "cents": %d, "seq": %d, "seats": %d}` + "\n"
+		fmt.Fprintf(&lines, format, n, []string{"ada", "bo", "cem"}[n%3], 300+137*n, 100+n, 1+n%3)
+	}
+	return "--input=orders=" + commandtest.WriteFile(t, "orders.jsonl", lines.String())
+}
+
+// prices returns the flag for an input with three prices in a row for each item.
+func prices(t *testing.T) string {
+	var lines strings.Builder
+	for n := range 12 {
+		fmt.Fprintf(&lines, `{"event": "e-%d", "item": %d, "cents": %d}`+"\n", n, 7001+n/3, 4100+137*n)
+	}
+	return "--input=orders=" + commandtest.WriteFile(t, "orders.jsonl", lines.String())
+}
+
+func sweepAudit(t *testing.T, flags ...string) result.Result {
+	const program = "../testdata/audit.py"
+	if err := fixture.DependOn(program); err != nil {
+		t.Fatal(err)
+	}
+	return sweepCommand(t, nil, append(flags, "--topic=orders", "--topic=audit"), []string{"--", "../../.cache/python/bin/python", program})
 }

@@ -75,3 +75,25 @@ func TestLongOutageWithinTimeout(t *testing.T) {
 		}
 	}
 }
+
+func TestPromiseOfOneTopic(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		expect string
+		tier   tier.Tier
+		broken int
+	}{
+		{"audit=at-least-once", tier.EndToEnd, 0},
+		{"orders=at-least-once", tier.Full, 1},
+		{"at-least-once --expect audit=exactly-once", tier.Full, 1},
+	} {
+		t.Run(c.expect, func(t *testing.T) {
+			tier.Need(t, c.tier)
+			t.Parallel()
+			r := sweepAudit(t, strings.Fields("--only produce/after/long-outage/first-in-audit --expect "+c.expect)...)
+			if len(r.Cells) != 1 || r.Broken != c.broken || !strings.Contains(string(r.Cells[0].Outcome), "duplicated") {
+				t.Errorf("want a duplicate that breaks %d cells: %+v", c.broken, r.Cells)
+			}
+		})
+	}
+}

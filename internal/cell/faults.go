@@ -36,11 +36,12 @@ const (
 
 	EmptyObject     = "empty-object"
 	Unstorable      = "unstorable"
+	HugeNumbers     = "huge-numbers"
 	SigtermInOutage = "sigterm-in-outage"
 )
 
 // BadRecords has the faults that add a record, with that record in words.
 var BadRecords = map[string]string{
 	"tombstone": "a record without a value", Garbage: "a record that cannot be read",
-	EmptyObject: "an empty JSON object", Unstorable: "a record that cannot be stored",
+	EmptyObject: "an empty JSON object", Unstorable: "a record that cannot be stored", HugeNumbers: "a record with huge numbers",
 }

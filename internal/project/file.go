@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/fencepostmq/fencepost/internal/lists"
+	"github.com/fencepostmq/fencepost/internal/sweep/faults"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
@@ -71,6 +72,7 @@ func (p *Project) Scenario() string {
 	for _, key := range sweepKeys {
 		p.writeKey(&out, "  ", key)
 	}
+	fmt.Fprintf(&out, "  # forbid: [%s]  # otherwise these faults only warn; see fencepost docs cells#faults-that-only-warn\n", strings.Join(faults.ThatOnlyWarn(), ", "))
 	return out.String()
 }
 

@@ -1,11 +1,14 @@
 package sweep
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"maps"
 	"slices"
 
+	"github.com/fencepostmq/fencepost/internal/cell"
+	"github.com/fencepostmq/fencepost/internal/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
@@ -19,6 +22,31 @@ const extractionDiffers = "a run with the extracted Spring Boot jar has failed o
 
 // errOnlyExtractedBreaks ends a sweep that has to begin again with the user's command.
 var errOnlyExtractedBreaks = errors.New("a cell breaks only with the extracted jar")
+
+// againIfJarsDiffer sweeps, and does so again with the user's command after errOnlyExtractedBreaks.
+func (s *session) againIfJarsDiffer(r *result.Result, sweep func() error) error {
+	empty := *r
+	if err := sweep(); !errors.Is(err, errOnlyExtractedBreaks) {
+		return err
+	}
+	s.notice(extractionDiffers)
+	s.runner.AwaitIdle()
+	s.runner.SetLimit(cmp.Or(s.options.fixedParallel(s.spec), learningRuns))
+	s.keepsJars, *r = true, empty
+	return sweep()
+}
+
+// keepCommandAtError lets the first trial with a permanent error start the user's jar, because no run without faults comes to the code
+// that handles it. For example, a dead letter from CompletableFuture.runAsync fails only there, because that thread cannot load nested jars.
+func keepCommandAtError(trials []trial.Trial) {
+	first := slices.IndexFunc(trials, func(t trial.Trial) bool { return t.Fault == cell.Fatal })
+	if first < 0 { // a program without Produce requests meets such an error as a write that fails at every attempt
+		first = slices.IndexFunc(trials, func(t trial.Trial) bool { return t.Fault == cell.Outage && t.Point.Dependency != "" })
+	}
+	if first >= 0 {
+		trials[first].KeepsCommand = true
+	}
+}
 
 // withCommand returns a calibrator for the first runs. They keep the user's command, so that a run with an extracted jar has to agree with them.
 func (c calibrator) withCommand() calibrator {
@@ -51,6 +79,10 @@ func (c calibrator) compareExtracted(ctx context.Context, given, extracted *reco
 // breaksOnlyExtracted plays one broken cell with the user's command. A program may find a setting by the path of its jar, such as
 // idempotence, and no run without faults shows the lack of that.
 func (s *session) breaksOnlyExtracted(b *baseline.Baseline, trials []trial.Trial, earlier *result.Result, cells []result.CellResult) bool {
+	trialOf := func(c result.CellResult) trial.Trial {
+		return trials[slices.IndexFunc(trials, func(t trial.Trial) bool { return t.Name() == c.Name() })]
+	}
+	cells = lists.Filter(cells, func(c result.CellResult) bool { return !trialOf(c).KeepsCommand })
 	broken := slices.IndexFunc(cells, func(c result.CellResult) bool { return c.IsConfirmed() })
 	if broken < 0 {
 		broken = slices.IndexFunc(cells, func(c result.CellResult) bool { return c.Breaks })
@@ -58,10 +90,11 @@ func (s *session) breaksOnlyExtracted(b *baseline.Baseline, trials []trial.Trial
 	if broken < 0 || !s.tuning.HasExtractedJar() || s.ctx.Err() != nil {
 		return false
 	}
-	t := trials[slices.IndexFunc(trials, func(t trial.Trial) bool { return t.Name() == cells[broken].Name() })]
+	t := trialOf(cells[broken])
+	t.KeepsCommand = true
 	s.notice("running " + t.Name() + " again, with the jar as you have built it")
 	given := s.newScheduler(s.ctx, b, 1, 0)
 	defer given.stop()
-	given.at.KeepsCommand, given.excused, given.times = true, s.options.excuses(earlier), 1
+	given.excused, given.times = s.options.excuses(earlier), 1
 	return !given.runCell(given.ctx, t).Breaks && s.ctx.Err() == nil
 }

@@ -144,5 +144,5 @@ func (s *session) describe(b *baseline.Baseline, r *result.Result) {
 		s.notice(w.Note().Text)
 	}
 	r.Describe(b)
-	r.Tuned = s.tuning.Settings()
+	r.InputHash, r.Tuned, r.HasExtractedJar = s.spec.InputHash(), s.tuning.Settings(), s.tuning.HasExtractedJar()
 }

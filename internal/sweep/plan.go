@@ -93,10 +93,11 @@ func (o *Options) plan(b *baseline.Baseline) (chosen []trial.Trial, left []trial
 // planCells is plan with --quick.
 func (o *Options) planCells(b *baseline.Baseline, r *result.Result) ([]trial.Trial, []trial.Untried, error) {
 	trials, left, err := o.plan(b)
-	if err != nil || !o.Quick {
-		return trials, left, err
+	if err == nil && o.Quick {
+		trials, left, err = o.keepQuick(trials, left, r)
 	}
-	return o.keepQuick(trials, left, r)
+	keepCommandAtError(trials)
+	return trials, left, err
 }
 
 // keepQuick returns the trials that --quick runs, and adds the others to what is left out.

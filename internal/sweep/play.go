@@ -34,6 +34,22 @@ func (s *session) advise(f *forecast, left time.Duration) {
 	}
 }
 
+// list adds the cells to the result in place of their runs.
+func (s *session) list(b *baseline.Baseline, trials []trial.Trial, began time.Time, r *result.Result) {
+	r.List(b, trials)
+	_, _, f := s.prepareCells(b, len(trials))
+	r.EstimatedSeconds = (time.Since(began) + f.estimate).Round(time.Second).Seconds()
+}
+
+// play is playCells, and returns errOnlyExtractedBreaks if the results do not hold for the user's command.
+func (s *session) play(b *baseline.Baseline, trials []trial.Trial, earlier *result.Result, r *result.Result) ([]trial.Trial, error) {
+	trials = s.playCells(b, trials, earlier, r)
+	if s.breaksOnlyExtracted(b, trials, earlier, r.Cells) {
+		return nil, errOnlyExtractedBreaks
+	}
+	return trials, nil
+}
+
 // playCells runs the trials, and those that they call for. It adds their results in their order, and returns them all.
 func (s *session) playCells(b *baseline.Baseline, trials []trial.Trial, earlier *result.Result, r *result.Result) []trial.Trial {
 	o := &s.options
@@ -87,7 +103,7 @@ func (s *session) playCells(b *baseline.Baseline, trials []trial.Trial, earlier 
 }
 
 func (o *Options) excuses(earlier *result.Result) result.Excuses {
-	return result.Excuses{Allowed: slices.Concat(o.Allow, result.AllowedBy(earlier)), Skipped: o.Skip, Known: result.KnownBugs(earlier)}
+	return result.Excuses{Allowed: slices.Concat(o.Allow, result.AllowedBy(earlier)), Skipped: o.Skip, Known: result.KnownBugs(earlier), Forbidden: o.Forbid}
 }
 
 // runAgain runs the trials with some indexes once more, and adds those runs to their cells.

@@ -25,7 +25,8 @@ type Selection struct {
 	Shard      Shard
 	Quick      bool // only the cells that find the most bugs
 
-	needed []string // the cells that have shown a bug in an earlier report
+	needed    []string // the cells that have shown a bug in an earlier report
+	forbidden []string // the values of --forbid; one with the name of a fault asks for its cells
 }
 
 // Includes reports whether the patterns choose a cell.
@@ -89,7 +90,7 @@ func (s Selection) selectsService(profile *trial.Profile, t trial.Trial) bool {
 		return false
 	}
 	namesKind := func(pattern string) bool { return t.Kind != "" && cell.KindIn(pattern) != "" && t.Matches(pattern) }
-	isRequested := s.requests(t.Cell, t.Fault) || slices.ContainsFunc(s.Only, namesKind)
+	isRequested := s.requests(t.Cell, t.Fault) || slices.ContainsFunc(s.Only, namesKind) || slices.Contains(s.forbidden, t.Fault)
 	return s.Includes(t.Cell) && (t.IsFirst() || s.requests(t.Cell, t.Position)) && (!isOnRequest || isRequested)
 }
 
@@ -214,7 +215,7 @@ func (s Selection) leftOut(b *baseline.Baseline, plan, chosen []trial.Trial) (le
 		case t.Kind != "" && b.Profile.Upstream:
 			left = text.AppendNew(left, trial.Untried{What: "further kinds", Why: "the cluster is a real one", Flag: "--only '*' --only '@*'"})
 		case f.OnRequest != nil && f.OnRequest(&b.Profile):
-			left = text.AppendNew(left, trial.Untried{What: f.Tried, Flag: "--only '*' --only " + f.Name, IsUsual: true})
+			left = text.AppendNew(left, offerOf(f, b))
 		case b.Program.KeepsRunning() && f.IsLenient(t.Cell) && b.Profile.Upstream:
 			left = text.AppendNew(left, trial.Untried{What: f.Tried, Why: "the cluster is a real one", Flag: "--only '*' --only " + f.Name})
 		default:
@@ -225,4 +226,17 @@ func (s Selection) leftOut(b *baseline.Baseline, plan, chosen []trial.Trial) (le
 		left = slices.Insert(left, 0, trial.Deselected(deselected, s.flags()))
 	}
 	return left
+}
+
+// offerOf returns the entry for a fault that runs only on request.
+func offerOf(f *faults.Fault, b *baseline.Baseline) trial.Untried {
+	offer := trial.Untried{What: f.Tried, Flag: "--only '*' --only " + f.Name}
+	if f.OnlyWarns {
+		offer.Flag += " --forbid " + f.Name
+	}
+	if f.WhyRequest != nil {
+		offer.Why = f.WhyRequest(b)
+	}
+	offer.IsUsual = offer.Why == ""
+	return offer
 }

@@ -9,13 +9,13 @@ package sweep
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/ended"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
+	"github.com/fencepostmq/fencepost/internal/sweep/faults"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
@@ -32,7 +32,7 @@ type Options struct {
 	spec.Program
 	Selection
 	Allow    []ended.Allowance
-	Forbid   []string // names of notes
+	Forbid   []string // names of notes, and of faults that only warn
 	FailFast bool
 	Earlier  string   // the file with the JSON report of an earlier sweep, whose bugs break no cell
 	Repeat   int      // how often each cell runs; 0 for once, and one cell of each cause twice
@@ -85,9 +85,10 @@ const DefaultDelay = ended.DefaultDelay
 const MaxRepeat = 1000
 
 func (o *Options) check() error {
+	names := slices.Concat(note.Names, faults.ThatOnlyWarn())
 	for _, name := range o.Forbid {
-		if !slices.Contains(note.Names, name) {
-			return fmt.Errorf("invalid --forbid %q: want %s", name, text.JoinOr(note.Names))
+		if !slices.Contains(names, name) {
+			return fmt.Errorf("invalid --forbid %q: want %s", name, text.JoinOr(names))
 		}
 	}
 	if o.Repeat < 0 || o.Repeat > MaxRepeat {
@@ -122,6 +123,7 @@ func run(ctx context.Context, o Options, r *result.Result) (err error) {
 		return err
 	}
 	began := time.Now()
+	o.forbidden = o.Forbid
 	var earlier *result.Result
 	if o.Earlier != "" {
 		var err error
@@ -146,15 +148,7 @@ func run(ctx context.Context, o Options, r *result.Result) (err error) {
 	defer s.reportRealData(r)
 	defer func() { err = cmp.Or(s.endRuns(ctx), err) }()
 
-	empty := *r
-	if err := s.sweep(began, earlier, &topics, r); !errors.Is(err, errOnlyExtractedBreaks) {
-		return err
-	}
-	s.notice(extractionDiffers)
-	s.runner.AwaitIdle()
-	s.runner.SetLimit(cmp.Or(o.fixedParallel(s.spec), learningRuns))
-	s.keepsJars, *r = true, empty
-	return s.sweep(began, earlier, &topics, r)
+	return s.againIfJarsDiffer(r, func() error { return s.sweep(began, earlier, &topics, r) })
 }
 
 // sweep takes the steps: learn, plan, play, explain and conclude.
@@ -169,21 +163,19 @@ func (s *session) sweep(began time.Time, earlier *result.Result, topics *result.
 	if err != nil {
 		return err
 	}
-	r.InputHash = s.spec.InputHash()
 	if o.List {
-		r.List(b, trials)
-		_, _, f := s.prepareCells(b, len(trials))
-		r.EstimatedSeconds = (time.Since(began) + f.estimate).Round(time.Second).Seconds()
-	} else {
-		trials = s.playCells(b, trials, earlier, r)
+		s.list(b, trials, began, r)
+		o.conclude(r, b, trials, left, topics)
+		return nil
 	}
-	if s.breaksOnlyExtracted(b, trials, earlier, r.Cells) {
-		return errOnlyExtractedBreaks
+	trials, err = s.play(b, trials, earlier, r)
+	if err != nil {
+		return err
 	}
 	if s.ctx.Err() == nil {
 		explain(r.Cells, trials, b, s.playExperiments(b))
 	}
-	if earlier != nil && !o.List {
+	if earlier != nil {
 		r.CompareWith(earlier, o.Earlier, o.cellNames(b), s.ctx.Err() == nil && len(r.NotRun) == 0)
 	}
 	o.conclude(r, b, trials, left, topics)

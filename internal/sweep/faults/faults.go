@@ -18,6 +18,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/model/story"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
+	"github.com/fencepostmq/fencepost/internal/text"
 )
 
 // table is the table of all faults, in the order of a report.
@@ -53,6 +54,7 @@ var table = []*Fault{
 	garbageFault,
 	emptyObjectFault,
 	unstorableFault,
+	hugeNumbersFault,
 	deadLetterFault,
 	gapsFault,
 	resentFault,
@@ -103,6 +105,12 @@ type Fault struct {
 	TwoInstances bool
 	Slow         bool // its cells start first
 
+	// OnlyWarns says that nothing in its cells fails a sweep, unless --forbid has its name. Every new kind of fault must have it,
+	// because no test of ours shows that all correct programs pass its cells.
+	OnlyWarns bool
+	// HasQuietNotes makes the notes of its cells Quiet, because they were added after users had come to rely on a sweep without warnings.
+	HasQuietNotes bool
+
 	// Lenient reports whether a cell must not surprise a user whose sweep passes without it: what allows or skips a kill covers it, in front of
 	// a real cluster it runs only on request, and it is not reached if it cannot be set up. It may be nil.
 	Lenient func(cell.Cell) bool
@@ -117,8 +125,10 @@ type Fault struct {
 	BlockNote string
 	// TestsRetries says that a cell finds the mistakes of a program that has learned to retry, such as retrying a bad record for ever.
 	TestsRetries bool
-	// OnRequest reports whether the cells run only if a pattern names the fault. It may be nil.
+	// OnRequest reports whether the cells run only if a pattern or --forbid names the fault. It may be nil.
 	OnRequest func(*trial.Profile) bool
+	// WhyRequest returns why a program needs those cells more than others do, or "". It may be nil.
+	WhyRequest func(*baseline.Baseline) string
 	// Follows reports whether the run of another cell calls for the cells of this fault. Only then do they run, after all others, unless a
 	// pattern names the fault. Of its cells at a dependency, the first runs whose call that run has hit. It may be nil.
 	Follows func(*recording.Recording, *baseline.Baseline) bool
@@ -168,11 +178,24 @@ var endedFaults = []*Fault{
 	},
 }
 
+// All returns the faults of every kind of program.
+func All() []*Fault { return slices.Concat(table, endedFaults) }
+
+// ThatOnlyWarn returns the names of the faults that fail a sweep only as values of --forbid.
+func ThatOnlyWarn() (names []string) {
+	for _, f := range All() {
+		if f.OnlyWarns {
+			names = text.AppendNew(names, f.Name)
+		}
+	}
+	return names
+}
+
 // Of returns the fault of a cell. Two faults may share a name, such as the outage of a partition and of a dependency. Then Owns decides.
 // An earlier report may have an unknown fault, which counts as a failure.
 func Of(c cell.Cell) *Fault {
 	var general *Fault
-	for _, f := range slices.Concat(table, endedFaults) {
+	for _, f := range All() {
 		if f.Name != c.Fault {
 			continue
 		}

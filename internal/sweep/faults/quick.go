@@ -14,7 +14,7 @@ import (
 // These patterns are in the syntax of --only.
 var (
 	// quickWithFlag have cells only because the user has given a flag for them.
-	quickWithFlag = []string{faultDisturb, faultResponse, faultSideBySide, cell.Lose, faultAborted, cell.KeyOrder}
+	quickWithFlag = []string{faultDisturb, faultResponse, faultSideBySide, cell.Lose, faultAborted, cell.HugeNumbers, cell.KeyOrder}
 
 	quickInService = []string{
 		"produce/before/kill", "produce/before/fatal", "produce/after/disconnect", "offset_commit/before/kill", "share_acknowledge/*/kill", "end_txn/*/kill",
@@ -61,7 +61,7 @@ func runsByDefault(t trial.Trial) bool {
 	if Of(t.Cell).Follows != nil {
 		return false // such as dead-letter, which runs only if another cell has shown a dead letter
 	}
-	return !t.IsRedundant && t.Fault != faultAborted
+	return !t.IsRedundant && t.Fault != faultAborted && t.Fault != cell.HugeNumbers
 }
 
 // MarkQuickEnded is MarkQuick for a program that ends.

@@ -2,36 +2,45 @@ package faults
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
-	"github.com/fencepostmq/fencepost/internal/sweep/faults/unstorable"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
-	"github.com/fencepostmq/fencepost/internal/text"
 )
 
-// These faults add a bad record that passes the decoder, and so comes to the program's retries.
-var (
-	emptyObjectFault = readableInputFault(cell.EmptyObject, readsJSON, func(*play.Player, int) ([]byte, string) { return []byte("{}"), "{}" })
-	unstorableFault  = readableInputFault(cell.Unstorable, storesJSON, unstorableLike)
-)
+// This file has the faults whose bad record passes the decoder, and so comes to the program's retries.
+
+var emptyObjectFault = readableInputFault(cell.EmptyObject, readsJSON, func(b *baseline.Baseline) readableRecord {
+	next, end := placeOfBadRecord(b, beforeReadable)
+	return readableRecord{value: []byte("{}"), description: "{}", handled: next - 1, next: next, end: end}
+})
+
+// A readableRecord is the bad record of a cell.
+type readableRecord struct {
+	value       []byte
+	description string // for Recording.BadRecord
+	handled     int    // the number of input records before its lone copy
+	next, end   int    // see placeOfBadRecord
+	mayUndo     bool   // if it is stored, it may undo the work of a good record that comes with it
+}
+
+// beforeReadable is the number of records with an effect that precede such a record. One precedes even its lone copy, because it may
+// create a row that the others need.
+const beforeReadable = 2
 
 func readsJSON(profile *trial.Profile) bool {
 	return profile.HasJSONInput && profile.Has(trial.NeedsInput)
 }
 
-func storesJSON(profile *trial.Profile) bool { return readsJSON(profile) && writesToDatabase(profile) }
-
 // readableInputFault is badInputFault for a record that a correct program may also accept. That may rightly change what it does with later
 // records, as when one more order takes the last item. So the record first comes alone, and among good ones only if it is not accepted.
-// valueLike returns its value, and Recording.BadRecord.
-func readableInputFault(name string, applies func(*trial.Profile) bool, valueLike func(p *play.Player, input int) ([]byte, string)) *Fault {
+func readableInputFault(name string, applies func(*trial.Profile) bool, recordFor func(*baseline.Baseline) readableRecord) *Fault {
 	f := badInputFault(name, nil)
 	f.Applies, f.AtRequest, f.MayGiveUp, f.BlockNote = applies, nil, true, note.AnyBlock
+	f.HasQuietNotes = true
 	f.Aim.Compare = lostUnlessRegrouped
 	f.Parts = func(c cell.Cell) []cell.Cell {
 		return []cell.Cell{c.WithFault(c.API, c.Phase, cell.Garbage)}
@@ -44,15 +53,15 @@ func readableInputFault(name string, applies func(*trial.Profile) bool, valueLik
 		return cells(profile)
 	}
 	f.Script = func(p *play.Player) {
-		next, end := placeOfBadRecord(p.Base, 2) // one record precedes even the lone copy, because it may create a row that the others need
-		value, description := valueLike(p, next)
-		bad := play.BadRecord(p.Spec, next, value)
-		p.Rec.BadRecord = description
+		r := recordFor(p.Base)
+		bad := play.BadRecord(p.Spec, r.next, r.value)
+		p.Rec.BadRecord = r.description
 		p.Begin()
-		p.FeedCalmly(next - 1)
-		p.Rec.Accepted = p.TryAlone(bad, next)
+		p.FeedCalmly(r.handled)
+		reaction := p.TryAlone(bad, r.next)
+		p.Rec.Accepted = reaction == play.Accepts || reaction == play.Ignores && r.mayUndo
 		if !p.Rec.Accepted {
-			p.FeedAround(end, bad, next)
+			p.FeedAround(r.end, bad, r.next)
 		}
 		p.Finish()
 	}
@@ -87,24 +96,4 @@ func mayBeRegrouped(b *baseline.Baseline, sink compare.Sink, outputs compare.Run
 	}
 	isRepeat := func(f compare.Finding) bool { return f.Sink == sink.Name && f.Kind == compare.Duplicated }
 	return !slices.ContainsFunc(b.Words.Compare(outputs), isRepeat) // so may the retries of a batch
-}
-
-// maxChanges is the number of new values that a report shows.
-const maxChanges = 8
-
-// unstorableLike copies an input record, or another of its topic if it is no JSON object.
-func unstorableLike(p *play.Player, input int) (value []byte, description string) {
-	in := p.Spec.Input
-	samples := in.JSONObjects(in.Index.Input(input).Topic)
-	model := samples[0]
-	if in.IsJSONObject(input) {
-		model = in.Records[input].Value
-	}
-	rejectsZero := slices.ContainsFunc(p.Base.Profile.Calls, func(c trial.Calls) bool { return c.Kind.RejectsZeroByte() })
-	value, changes := unstorable.Copy(model, samples, rejectsZero)
-	description = "a copy of an input record" // whose other fields may have secrets
-	if len(changes) > 0 {
-		description += ", with " + strings.Join(text.FirstFew(changes, maxChanges), ", ")
-	}
-	return value, description
 }

@@ -100,7 +100,9 @@ func PossibleServiceTrials(brokers int, upstream bool, dependencies ...string) (
 	for _, fault := range []string{faultLateRetry, cell.Deadlock, cell.Outage, cell.SigtermInOutage, faultMidPoll} {
 		trials = append(trials, atAnyCall(fault, dependencies)...)
 	}
-	trials = slices.Concat(trials, trial.Scripted("input", cell.Before, cell.EmptyObject), trial.Scripted("input", cell.Before, cell.Unstorable))
+	for _, fault := range []string{cell.EmptyObject, cell.Unstorable, cell.HugeNumbers} {
+		trials = append(trials, trial.Scripted("input", cell.Before, fault)...)
+	}
 	names := make(map[string]bool)
 	for _, t := range trials {
 		if !names[t.Name()] {

@@ -11,11 +11,19 @@ import (
 
 // This file feeds the bad record of a cell to a service.
 
-// TryAlone feeds a bad record to the partition of an input record. It reports whether the program accepts it: an ordinary output
-// changes, and no call fails.
-func (p *Player) TryAlone(bad compare.Record, like int) (isAccepted bool) {
+// A Reaction is what a program does with a bad record that comes alone.
+type Reaction int
+
+const (
+	Rejects Reaction = iota // a call fails, or the program exits or reads the record again
+	Accepts                 // an ordinary output changes
+	Ignores                 // it may have skipped the record, or have stored what was stored already
+)
+
+// TryAlone feeds a bad record to the partition of an input record.
+func (p *Player) TryAlone(bad compare.Record, like int) Reaction {
 	if p.Failed() {
-		return false
+		return Rejects
 	}
 	before, hasFailed := p.ordinaryOutputs(), p.watchFailures()
 	p.Rec.BehindBad = &like
@@ -23,9 +31,12 @@ func (p *Player) TryAlone(bad compare.Record, like int) (isAccepted bool) {
 	p.Reach()
 	v := p.awaitRestOr(hasFailed)
 	if p.Failed() || hasFailed(v) {
-		return false
+		return Rejects
 	}
-	return !slices.Equal(before, p.ordinaryOutputs())
+	if slices.Equal(before, p.ordinaryOutputs()) {
+		return Ignores
+	}
+	return Accepts
 }
 
 // FeedAround feeds the input up to end, with a bad record before the record next.

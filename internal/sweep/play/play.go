@@ -159,7 +159,7 @@ const anyPort = "127.0.0.1:0"
 func (p *Player) config(at Setting) *stage.Config {
 	s, t := at.Spec, p.Trial
 	c := &stage.Config{
-		Name: p.Rec.Name, Members: s.Members, Dir: s.Dir, Managed: s.Managed(), Env: s.Env, FileEnv: s.FileEnv, Tuning: at.Tuning, KeepsCommand: at.KeepsCommand,
+		Name: p.Rec.Name, Members: s.Members, Dir: s.Dir, Managed: s.Managed(), Env: s.Env, FileEnv: s.FileEnv, Tuning: at.Tuning, KeepsCommand: at.KeepsCommand || t.KeepsCommand,
 		Together: s.Listen != "", SharesPorts: s.RequestFile != nil && len(s.Members) > 1, Target: t.Process, Habits: s.Habits, Patience: at.Baseline.Pace.StallTime(s.Timers, false),
 		KeepsActs: len(s.Inputs) > 0 || s.RequestFile != nil || len(s.Processes) > 0,
 		Setup:     s.Setup, Teardown: s.Teardown, Effects: s.Effects, Signal: s.Signal, Templates: s.TemplateFiles, NumbersInstances: s.Instances > 0,

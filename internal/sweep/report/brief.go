@@ -28,6 +28,9 @@ func briefCoverage(r *result.Result) (all rows) {
 	all.add("compared", "", strings.Join(items, "; "))
 	all.add("not compared", "", briefNotCompared(r))
 	all.add("kinds", "", briefKinds(r))
+	if r.HasExtractedJar { // unlike the other shortcuts, this can hide a bug
+		all.add("for speed", "", "the Spring Boot jar is extracted (to start it as you have built it in every cell: --plain-starts)")
+	}
 	all.add("tried", "", text.JoinAnd(r.CountTried()))
 	all.add("not tried", "", briefNotTried(r)...)
 	return all

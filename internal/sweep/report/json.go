@@ -125,6 +125,9 @@ func outcomeOfPass(r *result.Result) string {
 // promise says what the compared outputs are held to.
 func promise(r *result.Result) string {
 	outputs := len(slices.DeleteFunc(slices.Clone(r.Compared), func(s compare.Sink) bool { return s.Method == compare.NotAtAll }))
+	if len(r.Compared) == 0 {
+		outputs = len(r.Workload.Records)
+	}
 	switch repeating := len(r.MayRepeat); {
 	case repeating > 0 && repeating < outputs:
 		return "at least once in " + text.Printable(text.JoinAnd(r.MayRepeat)) + " and otherwise exactly once"

@@ -40,3 +40,33 @@ def test_baseline(tmp_path):
 def test_forbidden_note():
     with pytest.raises(AssertionError, match=r"(?s)^[^\n]*forbid.*cannot drop.*FAILED"):
         sweep_with_note(forbid="teardown")
+
+
+LEDGER = """
+import json, os, sqlite3, sys
+from confluent_kafka import Consumer
+db = sqlite3.connect(sys.argv[1], isolation_level=None)
+db.execute("create table if not exists ledger (id text primary key not null)")
+consumer = Consumer({"bootstrap.servers": os.environ["KAFKA_BOOTSTRAP_SERVERS"], "group.id": "ledger", "auto.offset.reset": "earliest",
+                     "enable.auto.commit": False})
+consumer.subscribe(["orders"])
+while True:
+    message = consumer.poll(0.2)
+    if message is not None and not message.error():
+        try:
+            order = json.loads(message.value())
+        except (TypeError, ValueError):
+            order = None
+        if order is not None:  # A rejected row halts the ledger on purpose.
+            db.execute("insert into ledger values (?) on conflict (id) do nothing", [order.get("id")])
+        consumer.commit(message, asynchronous=False)
+"""
+
+
+@pytest.mark.filterwarnings("error::fencepost.FencepostWarning")
+def test_later_note_is_only_printed(capsys):
+    sweep(
+        [sys.executable, "-c", LEDGER, "{dir}/ledger.db"], input={"orders": [{"id": f"o-{n}"} for n in range(6)]},
+        effects='sqlite3 -cmd ".timeout 5000" {dir}/ledger.db "select id from ledger"', only="empty-object",
+    )
+    assert "blocks its partition" in (printed := capsys.readouterr().err) and "(--forbid any-block)" in printed

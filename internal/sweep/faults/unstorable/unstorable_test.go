@@ -1,8 +1,12 @@
 package unstorable
 
-import "testing"
+import (
+	"fmt"
+	"strings"
+	"testing"
+)
 
-func TestCopy(t *testing.T) {
+func TestWithHugeNumbers(t *testing.T) {
 	for _, c := range []struct {
 		name        string
 		records     []string // the first is the model
@@ -22,13 +26,55 @@ func TestCopy(t *testing.T) {
 		{"nested", []string{`{"items":[{"sku":"s1"},null],"ok":true}`, `{"items":[{"sku":"s2"}],"ok":false}`}, true, `{"items":[{"sku":"zq\u0000zq"},null],"ok":true}`},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			var samples [][]byte
-			for _, record := range c.records {
-				samples = append(samples, []byte(record))
-			}
-			if got, _ := Copy(samples[0], samples, c.rejectsZero); string(got) != c.want {
+			if got := copyFirst(WithHugeNumbers, c.records, c.rejectsZero).Value; string(got) != c.want {
 				t.Errorf("got  %s\nwant %s", got, c.want)
 			}
 		})
 	}
+}
+
+func TestWithBadTexts(t *testing.T) {
+	for _, c := range []struct {
+		name        string
+		records     []string
+		rejectsZero bool
+		want        string
+		hasBadText  bool
+	}{
+		{"numbers stay", []string{`{"id":"o-1","n":1,"sum":"1.50"}`, `{"id":"o-2","n":2,"sum":"2.50"}`}, true, `{"id":"zq\u0000zq","n":1,"sum":"1.50"}`, true},
+		{"the database stores a zero byte", []string{`{"id":"o-1","n":1}`, `{"id":"o-2","n":2}`}, false, `{"id":"` + strings.Repeat("zq", 2000) + `","n":1}`, true},
+		{"no text varies", []string{`{"n":1,"source":"shop1"}`, `{"n":2,"source":"shop1"}`}, true, `{"n":1,"source":"shop1"}`, false},
+		{"a UUID", []string{`{"id":"5d1c7001-8a3e-4b6f-9c27-41e0b7d3a901"}`, `{"id":"5d1c7002-8a3e-4b6f-9c27-41e0b7d3a902"}`}, true,
+			`{"id":"fe000077-8a3e-4b6f-9c27-fe0000fe0077"}`, false},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			if got := copyFirst(WithBadTexts, c.records, c.rejectsZero); string(got.Value) != c.want || got.HasBadText != c.hasBadText {
+				t.Errorf("got  %s, %t\nwant %s, %t", got.Value, got.HasBadText, c.want, c.hasBadText)
+			}
+		})
+	}
+}
+
+func TestCopyFitsBlob(t *testing.T) {
+	for _, texts := range []int{14, 15, 16, 100, 2000} {
+		var skus []string
+		for i := range texts {
+			skus = append(skus, fmt.Sprintf(`"sku-%d"`, i))
+		}
+		c := copyFirst(WithBadTexts, []string{`{"skus":[` + strings.Join(skus, ",") + `]}`}, false)
+		if len(c.Value) >= 60_000 || !strings.Contains(string(c.Value), strings.Repeat("zq", 128)) {
+			t.Errorf("the copy with %d texts has %d bytes, and %q", texts, len(c.Value), c.Changes)
+		}
+		if len(c.Changes) != 1 || len(c.Changes[0]) > 40 {
+			t.Errorf("the changes of %d texts are %q", texts, c.Changes)
+		}
+	}
+}
+
+func copyFirst(makeCopy func([]byte, [][]byte, bool) Copy, records []string, rejectsZero bool) Copy {
+	var samples [][]byte
+	for _, record := range records {
+		samples = append(samples, []byte(record))
+	}
+	return makeCopy(samples[0], samples, rejectsZero)
 }

@@ -72,9 +72,15 @@ func (n Note) IsAboutRealData() bool {
 	return slices.Contains([]string{Bypass, Outside, NoCopy, RealData, CopyOff, OriginalChanged, UnixSocket, SetupServer}, n.Name)
 }
 
-// Names lists the notes that can be forbidden.
-var Names = []string{
-	Unserved, UnknownTopic, EmptyTopic, Uncommitted, Blocked, AnyBlock, Stale, Teardown, Bypass, Twice, NewTopic, Undecided,
+// Names lists the notes that can be forbidden. A new one belongs after AnyBlock.
+var Names = append(slices.Clip(loudNames), AnyBlock)
+
+// HasQuietName reports whether a note is Quiet wherever it comes from.
+func HasQuietName(n Note) bool { return !slices.Contains(loudNames, n.Name) }
+
+// loudNames are the notes that raise a warning in Python. The list never grows, because such a warning fails a test under -W error.
+var loudNames = []string{
+	Unserved, UnknownTopic, EmptyTopic, Uncommitted, Blocked, Stale, Teardown, Bypass, Twice, NewTopic, Undecided,
 	Repeated, GivenUp, StillFailing, Idle, FailingCall, Moved, Doubled, Registry, Outside,
 	NoEffect, NoConfirmation, Differs, Background, Expired, NoCopy, NoRecord, Sigterm, Rebalance, Order,
 	RealData, SharedKey, Resent, TopicOrder, Keys, CopyOff, Refused, LowCommit, OriginalChanged, UnixSocket, SetupServer,
@@ -221,7 +227,8 @@ type Note struct {
 	Name      string `json:"name"` // for --forbid
 	Text      string `json:"text"`
 	Forbidden bool   `json:"forbidden,omitempty"`
-	IsExempt  bool   `json:"-"` // --forbid does not count it, because only a fault has shown it at which a program may give up
+	Quiet     bool   `json:"quiet,omitempty"` // a package for tests only prints it, and raises no warning
+	IsExempt  bool   `json:"-"`               // --forbid does not count it, because only a fault has shown it at which a program may give up
 
 	ForbiddenBy string `json:"-"` // the value of --forbid, if that is not Name
 }
@@ -231,7 +238,10 @@ func (n Note) IsBlock() bool { return n.Name == Blocked || n.Name == AnyBlock }
 
 // Under returns the note as it is with some values of --forbid.
 func (n Note) Under(forbidden []string) Note {
-	n.Forbidden = !n.IsExempt && slices.Contains(forbidden, n.Name)
+	if n.IsExempt {
+		return n
+	}
+	n.Forbidden = slices.Contains(forbidden, n.Name)
 	if n.IsBlock() && slices.Contains(forbidden, AnyBlock) {
 		n.Forbidden, n.ForbiddenBy = true, AnyBlock
 	}

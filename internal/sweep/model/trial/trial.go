@@ -46,6 +46,8 @@ type Trial struct {
 	OtherIDs   bool // see stage.Config
 	MayKill    bool // see Situation
 	KeepLeases bool // the sweep does not let the leases of a dead process run out
+
+	KeepsCommand bool // the run starts the user's jar, also if the sweep has extracted it
 }
 
 // An Untried is something that a sweep has left out.

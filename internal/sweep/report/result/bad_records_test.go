@@ -5,11 +5,8 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/cell"
-	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/note"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
-	"github.com/fencepostmq/fencepost/internal/sweep/program/pace"
 )
 
 func atBadRecord(fault string, p judge.Problem) CellResult {
@@ -17,10 +14,6 @@ func atBadRecord(fault string, p judge.Problem) CellResult {
 }
 
 func TestForbidAtBadRecords(t *testing.T) {
-	program, err := spec.New(spec.Program{Command: []string{"service"}}, pace.Timers{}, 0, func(string) {})
-	if err != nil {
-		t.Fatal(err)
-	}
 	for _, c := range []struct {
 		fault        string
 		outcome      cell.Outcome
@@ -36,10 +29,9 @@ func TestForbidAtBadRecords(t *testing.T) {
 		{cell.Unstorable, cell.Moved, note.NewTopic, note.NewTopic, true},
 	} {
 		t.Run(c.fault+" with "+c.forbid, func(t *testing.T) {
-			r := Result{Cells: []CellResult{atBadRecord(c.fault, judge.Problem{Outcome: c.outcome})}}
-			r.Cells[0].notes = []note.Note{{Name: c.note}}
-			r.Conclude(&baseline.Baseline{Spec: program}, nil, []string{c.forbid})
-			r.Summarize()
+			in := atBadRecord(c.fault, judge.Problem{Outcome: c.outcome})
+			in.notes = []note.Note{{Name: c.note}}
+			r := concluded(t, in, []string{c.forbid})
 			showsBlock := slices.ContainsFunc(r.Findings, func(f Finding) bool { return f.Outcome == cell.Blocked })
 			if r.Passed() != c.passes || showsBlock == c.passes {
 				t.Errorf("passed: %t, want %t; the block is a finding: %t", r.Passed(), c.passes, showsBlock)

@@ -38,6 +38,7 @@ type CellResult struct {
 	Output      string          `json:"output"`                 // the end of what the program printed
 	FirstOutput string          `json:"first_output,omitempty"` // the same of its first process, which met the fault
 
+	onlyWarns  bool                 // see warnOnly
 	handedOver bool                 // see isHandedOver
 	aimed      lists.Position       // see Recording
 	outlasted  bool                 // see Recording.OutlastedOutage
@@ -58,6 +59,8 @@ type Excuses struct {
 	Allowed []ended.Allowance
 	Skipped []string // the patterns of the cells that the user leaves out
 	Known   []Bug    // of an earlier report
+
+	Forbidden []string // the values of --forbid, see Fault.OnlyWarns
 }
 
 // Judge decides whether a run breaks its cell, and why. It has no clock and no I/O.
@@ -102,6 +105,9 @@ func excuseUnconfirmed(cells []CellResult, changes *Changes) {
 // conclude applies the excuses, and sets the outcome and the report.
 func (c *CellResult) conclude(excused Excuses) {
 	lines := []string{c.Report}
+	if f := faults.Of(c.Cell); f.OnlyWarns && !slices.Contains(excused.Forbidden, f.Name) {
+		c.warnOnly(excused.Allowed)
+	}
 	for i := range c.Problems {
 		p := &c.Problems[i]
 		if allowsProblem(excused.Allowed, c.Cell, p) {
@@ -189,7 +195,7 @@ func movedNotes(cells []CellResult) []note.Note {
 func (c *CellResult) markForbiddenBlock(forbidden []string) {
 	isForbidden := slices.ContainsFunc(c.notes, func(n note.Note) bool { return n.IsBlock() && n.Under(forbidden).Forbidden })
 	for i := range c.Problems {
-		if p := &c.Problems[i]; p.Outcome == cell.Blocked {
+		if p := &c.Problems[i]; p.Outcome == cell.Blocked && !c.onlyWarns {
 			p.Warns = isForbidden
 		}
 	}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/faults"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/note"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
@@ -14,6 +15,15 @@ import (
 type Repeat struct {
 	Only           []string // the patterns of its cells, beginning with that of the first cell of the finding
 	ForbidsBlocked bool
+	ForbidsFaults  []string // that only warn unless they are forbidden
+}
+
+// Forbidden returns the values of --forbid.
+func (r Repeat) Forbidden() []string {
+	if r.ForbidsBlocked {
+		return append(slices.Clip(r.ForbidsFaults), note.AnyBlock)
+	}
+	return r.ForbidsFaults
 }
 
 // RepeatOf returns the sweep that repeats a finding.
@@ -21,6 +31,9 @@ func (r *Result) RepeatOf(f *Finding) Repeat {
 	repeat := Repeat{Only: []string{cell.AtAnyCall(r.Cell(f).Cell)}}
 	for _, s := range f.members {
 		repeat.Only = text.AppendNew(repeat.Only, cell.AtAnyCall(f.plainestFor(s).Cell))
+		if faults.Of(s.cell.Cell).OnlyWarns {
+			repeat.ForbidsFaults = text.AppendNew(repeat.ForbidsFaults, s.cell.Fault)
+		}
 	}
 	repeat.ForbidsBlocked = f.Outcome == cell.Blocked
 	if !f.LeadsToRetry {

@@ -83,6 +83,8 @@ type Result struct {
 	Trivia map[string]bool `json:"-"`
 
 	Tuned []string `json:"tuned,omitempty"` // what the sweep has set for cheaper starts, each a phrase
+	// HasExtractedJar says that most cells have not started the user's own command.
+	HasExtractedJar bool `json:"-"`
 
 	Parallel        int     `json:"parallel"`
 	Seconds         float64 `json:"seconds"`
@@ -105,6 +107,9 @@ func (r *Result) Describe(b *baseline.Baseline) {
 		if s.Method != compare.NotAtAll && b.AllowsDuplicates(s.Name) {
 			r.MayRepeat = append(r.MayRepeat, phrase.UserName(s.Name))
 		}
+	}
+	if len(r.Compared) == 0 { // the verdict judges the topics
+		r.MayRepeat = lists.Filter(b.Spec.PromisedNames(), b.AllowsDuplicates)
 	}
 }
 
@@ -161,11 +166,15 @@ func (r *Result) Conclude(b *baseline.Baseline, left []trial.Untried, forbidden 
 	all = append(all, b.Notes...)
 	var strict []CellResult
 	var allowed []note.Note // whatever the user forbids, apart from a block
+	var warnings []note.Note
 	for _, c := range r.Cells {
-		if faults.Of(c.Cell).MayGiveUp {
-			allowed = append(allowed, c.notes...)
-		} else {
-			strict, all = append(strict, c), append(all, c.notes...)
+		switch notes := c.notesForResult(); {
+		case c.onlyWarns:
+			warnings = append(warnings, notes...)
+		case faults.Of(c.Cell).MayGiveUp:
+			allowed = append(allowed, notes...)
+		default:
+			strict, all = append(strict, c), append(all, notes...)
 		}
 	}
 	r.Undecided = countUndecided(r.Cells)
@@ -179,7 +188,7 @@ func (r *Result) Conclude(b *baseline.Baseline, left []trial.Untried, forbidden 
 	for i := range allowed {
 		allowed[i].IsExempt = !allowed[i].IsBlock()
 	}
-	r.addNotes(allowed, forbidden)
+	r.addNotes(slices.Concat(allowed, warnings), forbidden)
 	for i := range r.Cells {
 		r.Cells[i].markForbiddenBlock(forbidden)
 	}

@@ -1,0 +1,22 @@
+"""Writes each order once. It repeats its audit record after a timeout, on purpose."""
+
+import os
+import sys
+
+from confluent_kafka import KafkaError, Producer
+
+producer = Producer({"bootstrap.servers": os.environ["KAFKA_BOOTSTRAP_SERVERS"], "enable.idempotence": True, "delivery.timeout.ms": 5000})
+
+
+def error_of(topic, value):
+    errors = []
+    producer.produce(topic, value, on_delivery=lambda error, _: errors.append(error))
+    producer.flush()
+    return errors[0]
+
+
+if any(error_of("orders", f"order-{n}") for n in range(3)):
+    sys.exit(1)
+while error := error_of("audit", "done"):
+    if error.code() != KafkaError._MSG_TIMED_OUT:
+        sys.exit(1)

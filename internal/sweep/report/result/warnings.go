@@ -1,0 +1,47 @@
+package result
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/fencepostmq/fencepost/internal/ended"
+	"github.com/fencepostmq/fencepost/internal/sweep/faults"
+	"github.com/fencepostmq/fencepost/internal/sweep/judge"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/note"
+)
+
+// This file keeps what a release adds from failing a sweep that has passed before.
+
+// warnOnly lets nothing in a cell fail the sweep. What would break it becomes a note with the name of its fault.
+func (c *CellResult) warnOnly(allowed []ended.Allowance) {
+	c.onlyWarns = true
+	c.followUps = nil // their cells could break
+	for i := range c.notes {
+		c.notes[i].IsExempt = true
+	}
+	for i := range c.Problems {
+		p := &c.Problems[i]
+		if p.Breaks && !allowsProblem(allowed, c.Cell, p) {
+			c.notes = append(c.notes, c.noteOf(p))
+			p.Warns = true
+		}
+		p.Breaks = false
+	}
+}
+
+func (c *CellResult) noteOf(p *judge.Problem) note.Note {
+	text := string(p.Outcome) + " when " + c.When() + ": " + cmp.Or(p.Text, "see the cell "+c.Name())
+	if p.Advice != "" {
+		text += "; to do: " + p.Advice
+	}
+	return note.Note{Name: c.Fault, Text: text}
+}
+
+// notesForResult returns the notes of a cell, which are Quiet if its fault asks for that.
+func (c *CellResult) notesForResult() []note.Note {
+	f, notes := faults.Of(c.Cell), slices.Clone(c.notes)
+	for i := range notes {
+		notes[i].Quiet = f.OnlyWarns || f.HasQuietNotes
+	}
+	return notes
+}

@@ -1,0 +1,104 @@
+package result
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/fencepostmq/fencepost/internal/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
+	"github.com/fencepostmq/fencepost/internal/sweep/faults"
+	"github.com/fencepostmq/fencepost/internal/sweep/judge"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/note"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
+	"github.com/fencepostmq/fencepost/internal/sweep/program/pace"
+)
+
+// failingFaults may fail a sweep without --forbid. This list never grows: give a new fault OnlyWarns.
+var failingFaults = strings.Fields(`
+	503 aborted ahead alone backlog crash cut dead-letter deadlock delay disconnect disturb drop empty-object error fatal gaps
+	garbage handover join kill late-retry long-outage lose lost-update mid-poll move one-partition one-partition-fatal order outage
+	overtaken partition-error pause rebalance replay resent response retriable retry-topic side-by-side sigterm sigterm-in-outage
+	slow-commit tombstone twice unstorable`)
+
+func TestNewFaultsOnlyWarn(t *testing.T) {
+	for _, f := range faults.All() {
+		t.Run(f.Name, func(t *testing.T) {
+			// Neither another topic nor another kind of record makes a fault new.
+			for _, position := range []string{cell.First, cell.FirstIn + "audit", cell.First + "@payments-2"} {
+				at := cell.New("produce", cell.Before, f.Name, position, "")
+				if slices.Contains(failingFaults, f.Name) {
+					if r := worstSweep(t, at, nil); r.Passed() {
+						t.Errorf("%s fails no sweep", at.Name())
+					}
+					continue
+				}
+				wantWarning(t, at)
+			}
+		})
+	}
+}
+
+func wantWarning(t *testing.T, at cell.Cell) {
+	if slices.Contains(note.Names, at.Fault) {
+		t.Errorf("--forbid %s is an older value", at.Fault)
+	}
+	others := slices.DeleteFunc(faults.ThatOnlyWarn(), func(name string) bool { return name == at.Fault })
+	r := worstSweep(t, at, slices.Concat(note.Names, others))
+	if !r.Passed() || r.Cells[0].CallsFor(cell.DeadLetter) {
+		t.Errorf("%s can fail a sweep without --forbid %s", at.Name(), at.Fault)
+	}
+	if !slices.ContainsFunc(r.Notes, func(n note.Note) bool { return n.Name == at.Fault && !n.IsExempt }) {
+		t.Errorf("no note offers --forbid %s: %v", at.Fault, r.Notes)
+	}
+	if i := slices.IndexFunc(r.Notes, func(n note.Note) bool { return !n.Quiet }); i >= 0 {
+		t.Errorf("the note %s raises a warning", r.Notes[i].Name)
+	}
+	r = worstSweep(t, at, []string{at.Fault})
+	if r.Broken != 1 || !slices.Contains(r.RepeatOf(&r.Findings[0]).Forbidden(), at.Fault) {
+		t.Errorf("with --forbid %s, %d cells break, and the repeat forbids %q", at.Fault, r.Broken, r.RepeatOf(&r.Findings[0]).Forbidden())
+	}
+}
+
+// worstSweep returns the result for a cell with every note and every outcome. Each breaks it, as some do with --strict or --ordered.
+func worstSweep(t *testing.T, at cell.Cell, forbidden []string) *Result {
+	c := CellResult{Cell: at, followUps: []string{cell.DeadLetter}}
+	for _, name := range cell.OutcomeNames() {
+		c.Problems = append(c.Problems, judge.Problem{Outcome: cell.Outcome(name), Breaks: true})
+	}
+	for _, name := range note.Names {
+		c.notes = append(c.notes, note.Note{Name: name})
+	}
+	c.conclude(Excuses{Forbidden: forbidden})
+	return concluded(t, c, forbidden)
+}
+
+func concluded(t *testing.T, c CellResult, forbidden []string) *Result {
+	program, err := spec.New(spec.Program{Command: []string{"service"}}, pace.Timers{}, 0, func(string) {})
+	if err != nil {
+		t.Fatal(err)
+	}
+	r := &Result{Cells: []CellResult{c}}
+	r.Conclude(&baseline.Baseline{Spec: program}, nil, forbidden)
+	r.Summarize()
+	return r
+}
+
+func TestQuietNotes(t *testing.T) {
+	for _, c := range []struct {
+		fault, note string
+		isQuiet     bool
+	}{
+		{cell.Garbage, note.Blocked, false},
+		{cell.Garbage, note.NewTopic, false},
+		{cell.Garbage, "a-later-note", true},
+		{cell.Unstorable, note.AnyBlock, true},
+		{cell.Unstorable, note.NewTopic, true},
+	} {
+		in := atBadRecord(c.fault, judge.Problem{})
+		in.notes = []note.Note{{Name: c.note}}
+		if got := concluded(t, in, nil).Notes; len(got) != 1 || got[0].Quiet != c.isQuiet {
+			t.Errorf("the notes of %s are %+v, want Quiet: %t", c.fault, got, c.isQuiet)
+		}
+	}
+}
