@@ -44,7 +44,7 @@ func (h httpService) Start(started server.Broker) (stop func(context.Context), e
 		Journal: s.Journal, Faults: s.Faults, Seed: b.Seed(), Version: Version(), KafkaAddrs: s.Host.Addrs(), Log: s.Config.Log,
 		OnReset: b.Reset, OnScenario: tests.startScenario, Cluster: b, Finish: b.Finish, Connections: b.Connections, Rebalance: b.Rebalance,
 		HasPassword: passwordCheck(s.Config), SetUser: b.SetUser, RemoveUser: b.RemoveUser,
-		Advertise: b.Advertise, Producers: s.Backend.Producers, Groups: b.Groups, Clients: b, Logs: b, Write: s.Write,
+		Advertise: b.Advertise, Producers: s.Backend.Producers, Groups: b.Groups, Clients: b, Logs: b, TopicAdmin: s, Write: s.Write,
 		Schemas: schemas, RegistryURL: s.RegistryURL, Suite: tests.suite,
 		Command: func() []string { return commandLine(s) },
 		Topics:  func() []web.Topic { return listTopics(s) },

@@ -13,7 +13,7 @@ import (
 	"go.uber.org/zap/zaptest/observer"
 )
 
-const paymentsNote = "a client asked for the topic payments, which does not exist: create it with --topic payments"
+const paymentsNote = "a client asked for the topic payments, which does not exist: create it with --topic payments, or in a running broker with fencepost topics create payments"
 
 func TestMissingTopic(t *testing.T) {
 	produce := func(t *testing.T, _ *fencepost.Broker, cl *kgo.Client) {

@@ -25,39 +25,19 @@ type Option func(*server.Config) error
 // Topic creates a topic at the start. With -1 partitions it has the default number. Each config is a Kafka
 // topic config such as "max.message.bytes=2000000".
 func Topic(name string, partitions int, configs ...string) Option {
-	return func(c *server.Config) error {
-		t := broker.Topic{Name: name, Partitions: int32(min(partitions, math.MaxInt32)), Configs: map[string]string{}}
-		for _, pair := range configs {
-			key, value, ok := strings.Cut(pair, "=")
-			if !ok {
-				return fmt.Errorf("topic %q: invalid config %q: want key=value", name, pair)
-			}
-			t.Configs[key] = value
-		}
-		c.Topics = append(c.Topics, t)
-		return nil
-	}
+	return addTopic(broker.NewTopic(name, int32(min(partitions, math.MaxInt32)), configs))
 }
 
 // TopicSpec creates a topic at the start. The format is NAME[:PARTITIONS[:key=value,...]],
 // such as "orders:3".
-func TopicSpec(spec string) Option {
+func TopicSpec(spec string) Option { return addTopic(broker.ParseTopic(spec)) }
+
+func addTopic(t broker.Topic, invalid error) Option {
 	return func(c *server.Config) error {
-		name, rest, hasPartitions := strings.Cut(spec, ":")
-		partitions := -1
-		var configs []string
-		if hasPartitions {
-			count, list, hasConfigs := strings.Cut(rest, ":")
-			n, err := strconv.ParseInt(count, 10, 32)
-			if err != nil || n < 1 {
-				return fmt.Errorf("topic %q: invalid number of partitions %q: want NAME[:PARTITIONS[:key=value,...]], such as orders:3", spec, count)
-			}
-			partitions = int(n)
-			if hasConfigs {
-				configs = strings.Split(list, ",")
-			}
+		if invalid == nil {
+			c.Topics = append(c.Topics, broker.Topic{Name: t.Name, Partitions: t.Partitions, Configs: maps.Clone(t.Configs)}) // brokers may share an option
 		}
-		return Topic(name, partitions, configs...)(c)
+		return invalid
 	}
 }
 

@@ -60,21 +60,21 @@ func (c *client) listEvents(cmd *cobra.Command, path string) error {
 		return err
 	}
 	for _, e := range events {
-		if err := c.printLine(cmd.OutOrStdout(), e); err != nil {
+		if err := c.printLine(cmd.OutOrStdout(), e, wrapEvent); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// printLine prints a value as a line of text or JSON.
-func (c *client) printLine(w io.Writer, v fmt.Stringer) error {
+// printLine prints a value as a line of text or JSON. fit adapts the text to the width of a terminal.
+func (c *client) printLine(w io.Writer, v fmt.Stringer, fit func(line string, width int) string) error {
 	if c.output == outputJSON {
 		e := json.NewEncoder(text.JSONWriter{Writer: w})
 		e.SetEscapeHTML(false)
 		return e.Encode(v)
 	}
-	_, err := fmt.Fprintln(w, fitWidth(text.Printable(v.String()), columns(w)))
+	_, err := fmt.Fprintln(w, fit(text.Printable(v.String()), columns(w)))
 	return err
 }
 
@@ -100,6 +100,12 @@ func fitWidth(line string, width int) string {
 	return start + "…"
 }
 
+// wrapEvent breaks the line of an event, which ends with its result. Only the number of the event is not indented.
+func wrapEvent(line string, width int) string {
+	number, rest, _ := strings.Cut(line, " ")
+	return strings.Join(text.Wrap(number+" ", rest, width), "\n")
+}
+
 // maxEventSize is the longest line that followEvents reads, in bytes.
 const maxEventSize = 1 << 20
 
@@ -121,7 +127,7 @@ func (c *client) followEvents(cmd *cobra.Command, path string) error {
 		if err := json.Unmarshal([]byte(data), &e); err != nil {
 			return fmt.Errorf("invalid event: %w", err)
 		}
-		if err := c.printLine(cmd.OutOrStdout(), e); err != nil {
+		if err := c.printLine(cmd.OutOrStdout(), e, wrapEvent); err != nil {
 			return err
 		}
 	}

@@ -11,3 +11,15 @@ func TestShorten(t *testing.T) {
 		}
 	}
 }
+
+func TestWrapEvent(t *testing.T) {
+	const line = "#12 rdkafka/3 orders-0 producer 1000 epoch 0 sequence 0: accepted at offset 0; connection closed (disconnect after produce)"
+	for columns, want := range map[int]string{
+		0:  line,
+		80: "#12 rdkafka/3 orders-0 producer 1000 epoch 0 sequence 0: accepted at offset 0;\n    connection closed (disconnect after produce)",
+	} {
+		if got := wrapEvent(line, columns); got != want {
+			t.Errorf("%d columns: got %q, want %q", columns, got, want)
+		}
+	}
+}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math/rand/v2"
 	"os"
 	"runtime/debug"
 	"slices"
@@ -15,6 +16,7 @@ import (
 	"github.com/dustin/go-humanize"
 	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/scenario"
+	"github.com/fencepostmq/fencepost/internal/server"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare/naming"
 	"github.com/fencepostmq/fencepost/internal/sweep/flagtable"
 	"github.com/fencepostmq/fencepost/internal/text"
@@ -342,7 +344,16 @@ func (f *rootFlags) options(cmd *cobra.Command, run string) ([]fencepost.Option,
 	}
 	o = append(o, f.schemas.options(f.registryListen, run)...)
 	o = append(o, f.listenOptions(changed, cmd.ArgsLenAtDash() >= 0 || f.ready != "")...)
-	return o, nil
+	return append(o, saltAtFixedPort), nil
+}
+
+// saltAtFixedPort is an option that keeps a consumer from before a restart from having the member id of a new one, which a seed would repeat.
+func saltAtFixedPort(c *server.Config) error {
+	isFixed := func(l server.ListenAddress) bool { return !strings.HasSuffix(l.Address, ":0") }
+	if slices.ContainsFunc(c.Listen, isFixed) {
+		c.Broker.MemberSalt = rand.Uint32()
+	}
+	return nil
 }
 
 // listenOptions returns the options for --listen and --http. With freePorts, a flag that is not given

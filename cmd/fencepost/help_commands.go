@@ -18,7 +18,7 @@ type commandSection struct {
 var commandGroups = []struct{ title, names string }{
 	{"Test a program", "demo init sweep"},
 	{"Look at a running broker", "verdict events records groups positions transactions wait"},
-	{"Change a running broker", "faults brokers leader rebalance compact expire users"},
+	{"Change a running broker", "topics faults reset brokers leader rebalance compact expire users"},
 	{"Other commands", "docs explain version completion"},
 }
 

@@ -112,6 +112,8 @@ func suggestion(err error, cmd *cobra.Command) string {
 		return "start fencepost in another terminal, or use --http with the address that it prints"
 	case errors.As(err, &apiErr) && slices.Contains([]string{"stop", "start", "crash", "leader"}, cmd.Name()):
 		return "fencepost brokers, to see the brokers and who leads what"
+	case errors.As(err, &apiErr) && cmd.HasParent() && cmd.Parent().Name() == "topics":
+		return "fencepost topics, to see the topics that the broker has"
 	case errors.As(err, &apiErr):
 		return "fencepost faults, fencepost verdict or fencepost events, to see what the broker has"
 	case errors.As(err, &listenErr) && listenErr.HTTP:

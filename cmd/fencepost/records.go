@@ -47,7 +47,7 @@ file. See fencepost docs records#records-from-your-producer`,
 				if err := d.Decode(&r); err != nil {
 					return err
 				}
-				if err := c.printLine(cmd.OutOrStdout(), r); err != nil {
+				if err := c.printLine(cmd.OutOrStdout(), r, fitWidth); err != nil {
 					return err
 				}
 			}

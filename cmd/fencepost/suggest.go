@@ -15,7 +15,7 @@ import (
 // Names that other tools have for flags and commands.
 var (
 	otherFlags    = map[string]string{"port": "listen", "bind": "listen", "address": "listen", "rule": "fault", "verbose": "log-level"}
-	otherCommands = map[string]string{"logs": "events", "report": "verdict", "status": "verdict", "check": "explain", "validate": "explain", "consume": "records", "topics": "records", "manual": "docs"}
+	otherCommands = map[string]string{"logs": "events", "report": "verdict", "status": "verdict", "check": "explain", "validate": "explain", "consume": "records", "manual": "docs"}
 )
 
 // wantedValues says what a flag takes, by the types of pflag whose errors are those of Go's parsers.

@@ -1,12 +1,52 @@
 package main
 
 import (
+	"context"
+	"fmt"
 	"net/http"
 	"net/url"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/text"
+	"github.com/fencepostmq/fencepost/internal/web"
 	"github.com/spf13/cobra"
 )
+
+func newTopics() *cobra.Command {
+	var c client
+	cmd := newListing(&c, "topics", "List, create and delete topics", func(t web.Topic) string {
+		return fmt.Sprintf("%s  %s, %s\n", text.Printable(t.Name), text.Plural(t.Partitions, "partition"), text.Plural(t.Records, "record"))
+	})
+	cmd.AddCommand(
+		&cobra.Command{Use: "list", Short: "List the topics with their partitions and records", Args: cobra.NoArgs, RunE: cmd.RunE},
+		&cobra.Command{
+			Use: "create TOPIC...", Short: "Create topics, each as NAME[:PARTITIONS[:key=value,...]]", Args: cobra.MinimumNArgs(1),
+			Example: "  fencepost topics create orders:3 prices:1:cleanup.policy=compact",
+			RunE: forEachArg(func(ctx context.Context, spec string) ([]byte, error) {
+				return c.read(ctx, http.MethodPost, "/topics", []byte(spec))
+			}),
+		},
+		&cobra.Command{
+			Use: "delete TOPIC...", Short: "Delete topics with their records and committed offsets", Args: cobra.MinimumNArgs(1),
+			RunE: forEachArg(func(ctx context.Context, name string) ([]byte, error) {
+				return c.read(ctx, http.MethodDelete, "/topics/"+url.PathEscape(name), nil)
+			}),
+		},
+	)
+	return cmd
+}
+
+// forEachArg returns a command that sends one request for each argument, and stops at the first error.
+func forEachArg(send func(ctx context.Context, arg string) ([]byte, error)) func(*cobra.Command, []string) error {
+	return func(cmd *cobra.Command, args []string) error {
+		for _, arg := range args {
+			if _, err := send(cmd.Context(), arg); err != nil {
+				return err
+			}
+		}
+		return nil
+	}
+}
 
 func newCompact() *cobra.Command {
 	var c client

@@ -76,10 +76,19 @@ func faultLine(e *fencepost.Event) string {
 		what = "not stored"
 	}
 	if e.Kind == journal.KindBatch {
-		subject = fmt.Sprintf("%s for %s-%d", text.Plural(e.Records, "record", "records"), e.Topic, e.Partition)
-	}
-	if e.Kind == journal.KindBatch && e.ProducerID >= 0 {
-		subject += fmt.Sprintf(" (epoch %d, sequence %s)", e.Epoch, formatRange(e.FirstSequence, e.LastSequence))
+		subject = describeBatch(e)
 	}
 	return fmt.Sprintf("fencepost: %s: %s, %s; %s", what, subject, e.ResultText(), e.ResponseText())
+}
+
+func describeBatch(e *fencepost.Event) string {
+	partition := fmt.Sprintf("%s-%d", e.Topic, e.Partition)
+	if e.Topic == "" {
+		partition = "an unknown topic id"
+	}
+	batch := text.Plural(e.Records, "record", "records") + " for " + partition
+	if e.ProducerID < 0 {
+		return batch
+	}
+	return fmt.Sprintf("%s (producer %d, epoch %d, sequence %s)", batch, e.ProducerID, e.Epoch, formatRange(e.FirstSequence, e.LastSequence))
 }

@@ -26,8 +26,8 @@ func TestWatcher(t *testing.T) {
 			}
 		}
 		w.stop()
-		const want = "fencepost: fault fired: 1 record for orders-0 (epoch 0, sequence 1), accepted at offset 1; connection closed\n" +
-			"fencepost: retry recognized: 1 record for orders-0 (epoch 0, sequence 1), duplicate of base offset 1; acknowledged\n"
+		const want = "fencepost: fault fired: 1 record for orders-0 (producer 1000, epoch 0, sequence 1), accepted at offset 1; connection closed\n" +
+			"fencepost: retry recognized: 1 record for orders-0 (producer 1000, epoch 0, sequence 1), duplicate of base offset 1; acknowledged\n"
 		if out.String() != want {
 			t.Errorf("got\n%swant\n%s", &out, want)
 		}
@@ -52,8 +52,8 @@ func TestWatcherShowsRejectedBatches(t *testing.T) {
 			}
 		}
 		w.stop()
-		const want = "fencepost: not stored: 2 records for payments-0 (epoch 1, sequence 5 to 6), out of order: expected 1, got 5; error OUT_OF_ORDER_SEQUENCE_NUMBER\n" +
-			"fencepost: not stored: 1 record for payments-0 (epoch 0, sequence 1), fenced by epoch 1; error INVALID_PRODUCER_EPOCH\n"
+		const want = "fencepost: not stored: 2 records for payments-0 (producer 1000, epoch 1, sequence 5 to 6), out of order: expected 1, got 5; error OUT_OF_ORDER_SEQUENCE_NUMBER\n" +
+			"fencepost: not stored: 1 record for payments-0 (producer 1000, epoch 0, sequence 1), fenced by epoch 1; error INVALID_PRODUCER_EPOCH\n"
 		if out.String() != want {
 			t.Errorf("got\n%swant\n%s", &out, want)
 		}

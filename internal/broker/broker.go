@@ -12,11 +12,7 @@ package broker
 
 import (
 	"context"
-	"encoding/base64"
-	"encoding/binary"
-	"fmt"
 	"maps"
-	"math/rand/v2"
 	"strconv"
 	"sync"
 	"sync/atomic"
@@ -31,9 +27,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"go.uber.org/zap"
 )
-
-// firstProducerID leaves lower ids to tests that choose their own.
-const firstProducerID = 1000
 
 // Options configure a broker.
 type Options struct {
@@ -50,29 +43,32 @@ type Options struct {
 	Configs config.Static
 	// Seed determines the cluster id, the topic ids and the ids of group members.
 	Seed uint64
+	// MemberSalt changes the last digits of the ids of group members, so that two starts with one seed do not share any.
+	MemberSalt uint32
 	// Memory limits the bytes of batches that are stored; 0 for no limit.
 	Memory int64
 	// Users are those that the admin APIs show and change; nil for none.
 	Users *sasl.Users
-	// Log gets a warning when a limit is reached or a member of a group is rejected. It may be nil.
+	// Log gets a warning when a limit is reached, a member of a group is rejected, or a client uses an unknown id. It may be nil.
 	Log *zap.Logger
 }
 
 // A Broker is the last wire.Handler of the chain. It serves the requests of all brokers of a
 // cluster.
 type Broker struct {
-	options        Options
-	nodes          cluster.Set
-	rejections     rejections
-	clusterID      string
-	memory         memory
-	cleaners       *cleaners
-	txns           *transactions
-	groups         *group.Coordinator
-	quotas         quotas
-	shares         *share.Store
-	nextProducerID atomic.Int64
-	polled         atomic.Pointer[chan struct{}] // closed and replaced by PollClients
+	options     Options
+	nodes       cluster.Set
+	rejections  logged[rejection]
+	idWarnings  logged[idWarning]
+	clusterID   string
+	memory      memory
+	cleaners    *cleaners
+	txns        *transactions
+	groups      *group.Coordinator
+	quotas      quotas
+	shares      *share.Store
+	producerIDs *producerIDs
+	polled      atomic.Pointer[chan struct{}] // closed and replaced by PollClients
 
 	// coordinating is held for reading while a coordinator serves a request, and locked while
 	// leaders change. It is taken before all other locks.
@@ -84,7 +80,7 @@ type Broker struct {
 	crashed        cluster.Set   // alive for the cluster, but not reachable
 	recovering     cluster.Set   // the brokers that have crashed, until they are back
 	leadersChanged chan struct{} // closed and replaced when leaders change
-	random         *rand.Rand
+	topicIDs       topicIDs
 	topics         map[string]*topic
 	byID           map[[16]byte]*topic
 	byMetric       map[string]string // topic names by metricName, to reject names that differ only in . and _
@@ -94,7 +90,7 @@ type Broker struct {
 	deletedTopics  map[string][]producer.Positions // by name and partition, at most maxDeletedTopics
 }
 
-// maxDeletedTopics is the number of deleted topics whose producers are remembered.
+// maxDeletedTopics is the number of deleted topics whose producers and ids are remembered.
 const maxDeletedTopics = 1000
 
 // New returns the brokers of a cluster without topics.
@@ -108,21 +104,19 @@ func New(o Options) *Broker {
 	}
 	nodes := cluster.BrokersFrom(int32(o.Configs.Number("node.id")), o.Brokers)
 	b := &Broker{
-		options: o, memory: memory{limit: o.Memory, log: o.Log}, random: rand.New(rand.NewPCG(o.Seed, 0)),
+		options: o, memory: memory{limit: o.Memory, log: o.Log},
+		clusterID: newClusterID(o.Seed), producerIDs: newProducerIDs(), topicIDs: topicIDs{seed: o.Seed, deleted: map[[16]byte]string{}},
 		nodes: nodes, alive: nodes, leadersChanged: make(chan struct{}),
 		topics: map[string]*topic{}, byID: map[[16]byte]*topic{}, byMetric: map[string]string{},
 		deletedTopics: map[string][]producer.Positions{},
 	}
-	b.nextProducerID.Store(firstProducerID)
 	b.polled.Store(new(make(chan struct{})))
 	b.configs = config.NewStore(int(nodes.First()), staticConfigs(o))
 	b.memory.reclaim = b.reclaim
 	b.cleaners = newCleaners(o.Log)
-	b.groups, b.shares = group.New(newMemberIDs(o.Seed)), share.New()
+	b.groups, b.shares = group.New(newMemberIDs(o.Seed, o.MemberSalt)), share.New()
 	b.groups.Sessions = group.SessionLimits{Min: o.Configs.Millis("group.min.session.timeout.ms"), Max: o.Configs.Millis("group.max.session.timeout.ms")}
-	b.txns = newTransactions(b.newProducerID, b.groups, &b.memory, o.Log)
-	id := b.uuidLocked()
-	b.clusterID = base64.RawURLEncoding.EncodeToString(id[:])
+	b.txns = newTransactions(b.producerIDs.take, b.groups, &b.memory, o.Log)
 	return b
 }
 
@@ -150,28 +144,6 @@ func staticConfigs(o Options) map[string]string {
 		configs["num.partitions"] = strconv.Itoa(int(o.Partitions))
 	}
 	return configs
-}
-
-// newMemberIDs returns a generator for the unique part of member ids. It has its own random
-// numbers, so that topic ids do not depend on how many members joined.
-func newMemberIDs(seed uint64) func() string {
-	random := rand.New(rand.NewPCG(seed, 1))
-	return func() string {
-		id := uuid(random)
-		return fmt.Sprintf("%x-%x-%x-%x-%x", id[:4], id[4:6], id[6:8], id[8:10], id[10:])
-	}
-}
-
-// uuidLocked returns an id for a cluster or topic.
-func (b *Broker) uuidLocked() [16]byte { return uuid(b.random) }
-
-// uuid returns a random UUID (version 4).
-func uuid(random *rand.Rand) (id [16]byte) {
-	binary.BigEndian.PutUint64(id[:], random.Uint64())
-	binary.BigEndian.PutUint64(id[8:], random.Uint64())
-	id[6] = id[6]&0x0f | 0x40
-	id[8] = id[8]&0x3f | 0x80
-	return id
 }
 
 // Handle serves a request of any API in wire.APIs.

@@ -36,7 +36,7 @@ func (b *Broker) initProducer(r *kmsg.InitProducerIDRequest) (txn.Producer, *ker
 		return txn.Producer{}, kerr.InvalidRequest
 	}
 	if r.TransactionalID == nil {
-		return txn.Producer{ID: b.newProducerID()}, nil
+		return txn.Producer{ID: b.producerIDs.take()}, nil
 	}
 	switch timeout := r.TransactionTimeoutMillis; {
 	case *r.TransactionalID == "":
@@ -51,5 +51,3 @@ func (b *Broker) initProducer(r *kmsg.InitProducerIDRequest) (txn.Producer, *ker
 	p, err := b.txns.init(*r.TransactionalID, current, r.TransactionTimeoutMillis)
 	return p, txnError(err, r.Version >= 4)
 }
-
-func (b *Broker) newProducerID() int64 { return b.nextProducerID.Add(1) - 1 }

@@ -3,7 +3,6 @@ package broker
 import (
 	"fmt"
 	"slices"
-	"sync"
 
 	"github.com/fencepostmq/fencepost/internal/wire"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -19,28 +18,9 @@ var routineErrors = []int16{
 	kerr.GroupIDNotFound.Code, kerr.NotCoordinator.Code, kerr.CoordinatorNotAvailable.Code,
 }
 
-// maxRejections is the number of warnings about rejected members.
-const maxRejections = 100
-
 type rejection struct {
 	group string
 	code  int16
-}
-
-// rejections has those that were logged.
-type rejections struct {
-	mu  sync.Mutex
-	all []rejection
-}
-
-func (r *rejections) add(one rejection) (isNew bool) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if len(r.all) == maxRejections || slices.Contains(r.all, one) {
-		return false
-	}
-	r.all = append(r.all, one)
-	return true
 }
 
 // logRejection warns once for each group and error.

@@ -116,6 +116,15 @@ func (b *Broker) CreateTopic(name string, partitions int32, configs map[string]s
 	return nil // not err, which would be a non-nil error with a nil pointer
 }
 
+// DeleteTopic deletes a topic with its records and committed offsets.
+func (b *Broker) DeleteTopic(name string) error {
+	t, err := b.existingTopic(name)
+	if err == nil {
+		b.removeTopic(t)
+	}
+	return err
+}
+
 // A topicSpec describes a topic to create.
 type topicSpec struct {
 	name       string
@@ -140,7 +149,7 @@ func (b *Broker) createTopic(spec topicSpec, validateOnly bool) (*topic, *apiErr
 	if err != nil {
 		return nil, err
 	}
-	t := &topic{name: spec.name, id: b.uuidLocked()}
+	t := &topic{name: spec.name, id: b.topicIDs.next(spec.name)}
 	t.settings.Store(b.configs.TopicSettings(configs))
 	partitions := b.newPartitionsLocked(t, int(spec.partitions), func(n int) []int32 {
 		if spec.assignment != nil {
@@ -238,6 +247,7 @@ func (b *Broker) removeTopic(t *topic) bool {
 	if exists {
 		delete(b.topics, t.name)
 		delete(b.byID, t.id)
+		b.topicIDs.retire(t.id, t.name)
 		delete(b.byMetric, metricName(t.name))
 		b.topicsCache.topics = nil
 		b.partitions -= len(t.allPartitions())

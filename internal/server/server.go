@@ -74,7 +74,11 @@ func New(c *Config) (_ *Server, err error) {
 		s.Counter.Enable()
 	}
 	s.Positions = admin.NewPositions(s.Counter)
-	handler = fetchsession.New(s.Usage.observe(s.Positions), s.Backend.TopicName)
+	handler = s.Usage.observe(s.Positions)
+	if memory, err := s.Backend.Memory("a restart"); err == nil { // a real cluster keeps its ids
+		handler = memory.NoticeUnknownIDs(handler)
+	}
+	handler = fetchsession.New(handler, s.Backend.TopicName)
 	if c.SASL {
 		handler = wire.RequireSASL(handler)
 	}
@@ -82,6 +86,7 @@ func New(c *Config) (_ *Server, err error) {
 	s.Journal = journal.New(handler, journal.Options{
 		Seed: c.Seed, Criteria: c.Criteria, Ordered: c.Ordered, Shared: s.Backend.IsReal(), SeesMarkers: !s.Backend.IsReal(), RetryTimeout: c.Settle,
 		Finish: s.Finish, TopicName: s.Backend.TopicName, Retention: s.Backend.Retention, Warn: func(sentence string) { c.Log.Warn(sentence) },
+		MayHaveRestarted: !s.Backend.IsReal() && !c.Counts, // a sweep, which counts, starts its program after the broker
 	})
 	for topic, records := range c.Expected {
 		s.Journal.Expect(topic, records)

@@ -20,6 +20,8 @@ type problem struct {
 	last    *check.Send // of the last record
 	txn     *check.Transaction
 	records int
+
+	mayHaveRestarted bool // see Run
 }
 
 // An attempt is one delivery of a record.
@@ -61,7 +63,7 @@ func newProblem(f *check.Finding) *problem {
 }
 
 // addFindings counts all findings, and describes the first MaxFindings.
-func (t *Topic) addFindings(found *check.Topic, groups []*check.Group) {
+func (t *Topic) addFindings(found *check.Topic, groups []*check.Group, mayHaveRestarted bool) {
 	var explained []check.Finding
 	repeats := found.Repeats
 	for _, f := range found.Findings {
@@ -80,6 +82,7 @@ func (t *Topic) addFindings(found *check.Topic, groups []*check.Group) {
 		explained = append(explained, f)
 	}
 	for _, p := range merge(explained) {
+		p.mayHaveRestarted = mayHaveRestarted
 		t.Findings = append(t.Findings, p.finding(t.severalPartitions))
 	}
 	t.addRepeats(repeats)

@@ -24,6 +24,7 @@ var optionsOfFlags = []struct {
 	{flagPattern("ordered"), "Ordered"},
 	{flagPattern("brokers"), "Brokers"},
 	{flagPattern("listen ADDR=ADVERTISED"), `Listen("ADDR=ADVERTISED")`},
+	{flagPattern(`topic (\S+), or in a running broker with fencepost topics create \S+`), `Topic("$2", 1)`},
 	{flagPattern(`topic (\S+)`), `Topic("$2", 1)`},
 	{flagPattern(`kafka-version (\S+)`), `KafkaVersion("$2")`},
 }

@@ -19,7 +19,7 @@ func MissesTopic(r *Report) bool { return len(r.missingTopics) > 0 }
 
 // MissingTopicNote tells the user of the command how to create a topic.
 func MissingTopicNote(topic string) string {
-	return fmt.Sprintf("a client asked for the topic %[1]s, which does not exist: create it with --topic %[1]s", text.Printable(topic))
+	return fmt.Sprintf("a client asked for the topic %[1]s, which does not exist: create it with --topic %[1]s, or in a running broker with fencepost topics create %[1]s", text.Printable(topic))
 }
 
 // MissingTopicsInGo returns the notes of NoteMissingTopics with the option of a Go test in place of the flag. api is the package of that option.

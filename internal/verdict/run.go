@@ -33,6 +33,8 @@ type Run struct {
 	Topics   []Observed // deleted ones first
 	Empty    []string   // declared topics without records
 	Cluster  ClusterCounts
+
+	MayHaveRestarted bool // a client may have got its producer id from an earlier process at the broker's address
 }
 
 // Observed is what the journal knows about a topic, besides the history and the log.
@@ -134,7 +136,7 @@ func newTopic(run *Run, o *Observed, found *check.Topic, groups []*check.Group, 
 		severalPartitions: o.SeveralPartitions, promise: promise, final: q.Final, strict: q.Strict,
 		committed: uint64(run.Log.Visible[o.Topic]), read: len(groups) > 0,
 	}
-	t.addFindings(found, groups)
+	t.addFindings(found, groups, run.MayHaveRestarted)
 	t.addUnstored(o.Unstored)
 	if o.UnstoredError != nil {
 		t.Limits = append(t.Limits, "the records that the program has reported as written were not looked up: "+o.UnstoredError.Error())

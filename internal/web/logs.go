@@ -1,9 +1,7 @@
 package web
 
 import (
-	"fmt"
 	"net/http"
-	"slices"
 	"time"
 )
 
@@ -15,11 +13,11 @@ type Logs interface {
 }
 
 func (s *Server) compact(w http.ResponseWriter, r *http.Request) error {
-	return s.changeLog(w, r, s.o.Logs.Compact)
+	return s.changeTopic(w, r, s.o.Logs.Compact)
 }
 
 func (s *Server) expireProducers(w http.ResponseWriter, r *http.Request) error {
-	return s.changeLog(w, r, s.o.Logs.ExpireProducers)
+	return s.changeTopic(w, r, s.o.Logs.ExpireProducers)
 }
 
 func (s *Server) expireRecords(w http.ResponseWriter, r *http.Request) error {
@@ -27,18 +25,5 @@ func (s *Server) expireRecords(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	return s.changeLog(w, r, func(topic string) error { return s.o.Logs.ExpireRecords(topic, after) })
-}
-
-// changeLog calls change with the topic in the path of a request.
-func (s *Server) changeLog(w http.ResponseWriter, r *http.Request, change func(topic string) error) error {
-	name := r.PathValue("topic")
-	if !slices.ContainsFunc(s.o.Topics(), func(t Topic) bool { return t.Name == name }) {
-		return &Error{Status: http.StatusNotFound, Message: fmt.Sprintf("there is no topic %q", name)}
-	}
-	if err := change(name); err != nil {
-		return &Error{Status: http.StatusConflict, Message: err.Error()}
-	}
-	w.WriteHeader(http.StatusNoContent)
-	return nil
+	return s.changeTopic(w, r, func(topic string) error { return s.o.Logs.ExpireRecords(topic, after) })
 }

@@ -106,8 +106,9 @@ func checkResponse(t testing.TB, r *http.Request, w *httptest.ResponseRecorder) 
 			path = prefix + template
 		}
 	}
-	if strings.HasPrefix(path, "/topics/") {
-		path = "/topics/{topic}" + path[strings.LastIndexByte(path, '/'):]
+	if rest, ok := strings.CutPrefix(path, "/topics/"); ok {
+		topic, _, _ := strings.Cut(rest, "/")
+		path = "/topics/{topic}" + rest[len(topic):]
 	}
 	root, _ := openAPI()
 	response := root.get("paths", path, strings.ToLower(r.Method), "responses", fmt.Sprint(w.Code))

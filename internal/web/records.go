@@ -19,17 +19,6 @@ import (
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
-// A Topic is a topic in the response of GET /topics.
-type Topic struct {
-	Name       string `json:"topic"`
-	Partitions int    `json:"partitions"`
-	Records    int64  `json:"records"` // of a real cluster: the offsets in use, also those of transaction markers
-}
-
-func (s *Server) listTopics(w http.ResponseWriter, _ *http.Request) error {
-	return writeJSON(w, http.StatusOK, s.o.Topics())
-}
-
 // A recordsQuery has the parameters of GET /records/{topic}.
 type recordsQuery struct {
 	committed bool

@@ -51,6 +51,8 @@ func (s *Server) routes() []route {
 		{"GET", "/producers/{partition}", nil, s.producers},
 		{"POST", "/advertise", []string{"address"}, s.advertise},
 		{"GET", "/topics", nil, s.listTopics},
+		{"POST", "/topics", nil, s.createTopic},
+		{"DELETE", "/topics/{topic}", nil, s.deleteTopic},
 		{"POST", "/topics/{topic}/compact", nil, s.compact},
 		{"POST", "/topics/{topic}/expire-records", []string{"after"}, s.expireRecords},
 		{"POST", "/topics/{topic}/expire-producers", nil, s.expireProducers},

@@ -61,6 +61,7 @@ type Options struct {
 	Cluster     Cluster
 	Clients     Clients
 	Logs        Logs
+	TopicAdmin  TopicAdmin
 	Seed        uint64
 	Version     string
 	KafkaAddrs  []string                                          // HOST:PORT

@@ -41,6 +41,8 @@ type Options struct {
 	SeesMarkers  bool             // the broker calls Journal.Marker; otherwise markers are inferred and read from the log
 	HistorySize  int              // below 1: DefaultHistorySize
 	RecentEvents int              // recent events that are kept; below 1: DefaultRecentEvents
+	// MayHaveRestarted means that a client may have got its producer id from an earlier process at this address.
+	MayHaveRestarted bool
 	// RetryTimeout is how long a client may take to send a record again, 0 for verdict.DefaultRetryTimeout.
 	RetryTimeout time.Duration
 	// TopicName returns "" for an unknown topic id. Without it, share groups are not counted.
@@ -93,6 +95,7 @@ type state struct {
 	shares        shareGroups
 	unserved      []string                      // sorted, see NoteUnserved
 	missingTopics map[string]int                // how often clients have asked for each
+	falseRetries  map[int64]bool                // the producers that warnOfFalseRetry has named
 	reported      map[string][]verdict.Reported // by topic, see ExpectStored
 	topics        map[string]*topic
 	deleted       []deletedTopic
@@ -149,7 +152,7 @@ func newState(o Options, c verdict.Criteria) *state {
 		history:    history{History: facts.History{Began: time.Now(), Reset: map[int64]string{}, Ambiguous: map[facts.Input]bool{}}, limit: o.HistorySize},
 		shares:     shareGroups{all: map[shareKey]*facts.Share{}},
 		partitions: map[wire.TopicPartition]*partition{}, topics: map[string]*topic{}, openLedgers: map[*ledger]struct{}{}, txnOffsets: map[string]*txnOffsets{},
-		missingTopics: map[string]int{}, reported: map[string][]verdict.Reported{},
+		missingTopics: map[string]int{}, falseRetries: map[int64]bool{}, reported: map[string][]verdict.Reported{},
 	}
 }
 

@@ -149,6 +149,7 @@ func (d *deliveries) judge(ctx context.Context, reply *wire.Reply) {
 	for _, q := range all {
 		if d.state.hash(q); q.mayDiffer {
 			q.inLog = d.readBack(ctx, &q.Delivery)
+			d.warnOfFalseRetry(q)
 		}
 	}
 	j := d.journal

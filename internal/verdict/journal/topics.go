@@ -1,6 +1,7 @@
 package journal
 
 import (
+	"context"
 	"maps"
 	"math/rand/v2"
 	"slices"
@@ -133,6 +134,12 @@ func count(c *verdict.Counts, e *Event) {
 	case stored && !e.Response.Confirmed():
 		c.FalseErrors++
 	}
+}
+
+// BeforeDeletion reads what a later verdict needs from a topic that is about to be deleted without a request.
+func (j *Journal) BeforeDeletion(ctx context.Context, name string) {
+	j.AwaitInFlight(ctx)
+	j.readBeforeRemoval(name)
 }
 
 // DeleteTopic ends the verdict on a topic that was deleted by a request that the journal has not seen.

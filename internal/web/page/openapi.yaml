@@ -52,7 +52,7 @@ paths:
           in: query
           description: |
             With final=true, judge one test of a suite. A rule of the flags need not fire, nor a rule with scope=class that saw no request
-            of its kind. A test that has used the broker without writing may pass with a warning; see `fencepost docs in-tests`.
+            of its kind. A test without records may pass with a warning; see `fencepost docs in-tests`.
           schema: {type: boolean, default: false}
         - name: expect
           in: query
@@ -399,6 +399,30 @@ paths:
         "200":
           description: In the order of their names, without internal topics.
           content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/Topic"}}, examples: {one: {value: [{topic: orders, partitions: 3, records: 10}]}}}}
+    post:
+      summary: Create a topic
+      requestBody:
+        required: true
+        description: NAME[:PARTITIONS[:key=value,...]], as for the flag --topic. The Content-Type does not matter.
+        content:
+          text/plain: {schema: {type: string}, example: "orders:3:cleanup.policy=compact"}
+      responses:
+        "204": {description: It is created.}
+        "400": {$ref: "#/components/responses/Bad"}
+        "409":
+          description: The topic exists already.
+          content: {application/json: {schema: {$ref: "#/components/schemas/Error"}, examples: {exists: {value: {error: the topic "orders" exists already}}}}}
+        "413": {$ref: "#/components/responses/TooLarge"}
+  /topics/{topic}:
+    delete:
+      summary: Delete a topic with its records and committed offsets
+      description: Its verdict stays until POST /reset. It is not possible in front of a real cluster.
+      parameters:
+        - $ref: "#/components/parameters/Topic"
+      responses:
+        "204": {description: It is deleted.}
+        "404": {$ref: "#/components/responses/Unknown"}
+        "409": {$ref: "#/components/responses/NotForTopic"}
   /topics/{topic}/compact:
     post:
       summary: Compact a topic now
@@ -601,9 +625,9 @@ paths:
         - name: scope
           in: query
           description: |
-            Whether the scenario was declared for one `test`, or for a `class` or module. With either, a scenario without fault rules
+            Whether the scenario was declared for one `test`, for a `class` or module, or for a `suite` with one verdict at its end. With each, a scenario without fault rules
             gets those of the flags, until POST /faults adds a rule. It has no effect under a sweep.
-          schema: {type: string, enum: [test, class]}
+          schema: {type: string, enum: [test, class, suite]}
       requestBody:
         description: The Content-Type does not matter.
         content:
