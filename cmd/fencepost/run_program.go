@@ -40,7 +40,7 @@ func (s session) runProgram(cmd *cobra.Command, args []string) error {
 	for _, warning := range stage.EnvWarnings(nil) {
 		(&progress{w: s.err}).show(sweep.Progress{Note: warning})
 	}
-	code, err := process.Command{Args: args, Stdout: s.out, Stderr: s.err, Env: stage.Env(b, run)}.RunAttached()
+	code, err := process.Command{Args: stage.WithBrokers(args, b), Stdout: s.out, Stderr: s.err, Env: stage.Env(b, run)}.RunAttached()
 	if err != nil {
 		return s.startFailed(err)
 	}
@@ -137,6 +137,9 @@ func (s session) judge(cmd *cobra.Command, b *usedBroker, programCode int) error
 	if hint := nothingStoredHint(v, code, connected, b.Faults()); hint != "" && !s.flags.records.none && !hasEffects {
 		if err := b.UpstreamError(); err != nil {
 			hint = describe(err, cmd)
+		}
+		if kept := stage.KeptBrokersHint(s.flags.program.Command); kept != "" && !connected && !s.flags.program.Managed() {
+			hint += "\n" + kept
 		}
 		fmt.Fprintln(s.err, hint)
 		if programCode == exitOK && s.flags.expect.all != expectNothing {

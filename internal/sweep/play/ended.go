@@ -78,18 +78,29 @@ func (p *Player) checkEnded() {
 	case r.Failing != nil:
 		s.Fail(s.Commands.Errorf("even without faults the program did not end within %s; %s", p.clock.limit, r.Detail))
 	case r.Ending == recording.TimedOut && p.Spec.Input.Len() == 0:
-		s.Fail(s.Commands.Errorf("even without faults the program did not end within %s; a service needs --input or --service", p.clock.limit))
+		s.Fail(s.Commands.Errorf("even without faults the program did not end within %s; a service needs --input or --service%s", p.clock.limit, p.keptBrokersHint()))
 	case r.Ending == recording.TimedOut:
 		s.Fail(s.Commands.Errorf("even without faults the program did not end within %s", p.clock.limit))
 	case r.ExitCode != 0:
-		s.Fail(s.Commands.Errorf("even without faults the program ended with exit code %d%s", r.ExitCode, topicHint(&s.Snapshot().State)))
+		s.Fail(s.Commands.Errorf("even without faults the program ended with exit code %d%s%s", r.ExitCode, topicHint(&s.Snapshot().State), p.keptBrokersHint()))
 	case !v.State.Passed() && (produced || !hasEffects):
 		s.Fail(fmt.Errorf("even without faults not every record is written exactly once:\n%s", strings.TrimSuffix(v.String(), "\n")))
 	case !s.Snapshot().Connected:
-		s.Fail(p.notConnected("the program produced nothing", "if it has the right address, it may exit before it flushes its producer"))
+		s.Fail(p.notConnected("the program produced nothing"+p.keptBrokersHint(), "if it has the right address, it may exit before it flushes its producer"))
 	case !produced && !hasEffects && p.Spec.Input.Len() == 0:
 		s.Fail(s.Commands.Errorf("the program produced nothing; it has connected to %s%s", p.broker.Bootstrap(), whyNoRecord(s, &v)))
 	}
+}
+
+// keptBrokersHint returns a clause for the error about a program that has not connected, and got {brokers} as text.
+func (p *Player) keptBrokersHint() string {
+	if p.Spec.Managed() || p.Stage.Snapshot().Connected {
+		return ""
+	}
+	if hint := stage.KeptBrokersHint(p.Spec.Command); hint != "" {
+		return "; " + hint
+	}
+	return ""
 }
 
 // whyNoRecord returns a clause for the error about a program that has connected, produced nothing, and ended with exit code 0.

@@ -73,7 +73,7 @@ type Program struct {
 	AbortTransactions bool          // of a process that has ended
 }
 
-// Managed reports whether anything but the command is set. Only then are placeholders replaced, because an ordinary
+// Managed reports whether anything but the command is set. Only then are all placeholders replaced, because an ordinary
 // command line may have braces.
 func (p *Program) Managed() bool {
 	lists := len(p.Inputs) + len(p.Last) + len(p.Env) + len(p.Templates) + len(p.Dependencies)

@@ -42,6 +42,9 @@ func (c *Commands) prepare() {
 
 // command returns a command for an instance. own has further placeholders, and may be nil.
 func (c *Commands) command(args []string, instance int, own map[string]string) process.Command {
+	if !c.config.Managed {
+		args = WithBrokers(args, c.Variables.kafka.Broker)
+	}
 	args, values := expandCommand(args, func(name string) (string, bool) {
 		if v, ok := own[name]; ok {
 			return v, true
