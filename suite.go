@@ -31,6 +31,7 @@ type suite struct {
 	sources  map[string]ruleSource // by the text of a rule
 	defaults []fault.Rule          // the rules of the flags that it got for lack of its own
 	strict   bool
+	scope    string // of its scenario
 
 	// These are about all tests.
 	shared     map[string]fault.Status // the most telling status of each rule from a class or the flags; at most fault.MaxRules
@@ -39,7 +40,7 @@ type suite struct {
 }
 
 func newSuite(s *server.Server) *suite {
-	su := &suite{server: s, strict: s.Config.Criteria.Strict, shared: map[string]fault.Status{}, undone: map[string]bool{}}
+	su := &suite{server: s, strict: s.Config.Criteria.Strict, scope: web.SuiteScope, shared: map[string]fault.Status{}, undone: map[string]bool{}}
 	su.sources = sourcesOf(s.Config.Rules, fromFlags)
 	return su
 }
@@ -60,7 +61,7 @@ func (su *suite) beginTest(step web.ScenarioStep, c *server.Config, topics []bro
 	if step.When != web.BeforeTest { // Spring starts the application of a test before that step
 		su.server.Usage.AnyRequest.Store(false)
 	}
-	su.sources, su.defaults, su.strict = nil, nil, c.Criteria.Strict
+	su.sources, su.defaults, su.strict, su.scope = nil, nil, c.Criteria.Strict, step.Scope
 	if step.Scope == "" {
 		return c.Rules
 	}
@@ -161,15 +162,26 @@ func (su *suite) MayWriteNothing() bool {
 	if su.strict {
 		return false
 	}
-	if !su.server.Usage.AnyRequest.Load() {
-		return false // the clients may use another broker
+	rules := su.server.Faults.Status()
+	has := func(source ruleSource) bool {
+		return slices.ContainsFunc(rules, func(status fault.Status) bool { return su.sources[status.Rule.String()] == source })
+	}
+	if has(fromTest) {
+		return false
+	}
+	if has(fromFlags) && su.scope == web.SuiteScope {
+		return true // the user may have selected only tests that send nothing, as with pytest -k
 	}
 	if su.server.Usage.InitProducerID.Load() {
 		return false // a producer has started, and the test may have forgotten to flush it
 	}
-	isOwn := func(status fault.Status) bool { return su.sources[status.Rule.String()] == fromTest }
-	return !slices.ContainsFunc(su.server.Faults.Status(), isOwn)
+	if has(fromFlags) && su.scope == web.ClassScope {
+		return true // every test of the suite gets the broker, also one that only reads a setting
+	}
+	return su.HasRequests() // else the clients may use another broker
 }
+
+func (su *suite) HasRequests() bool { return su.server.Usage.AnyRequest.Load() }
 
 func (su *suite) Warnings() (all []string) {
 	su.mu.Lock()

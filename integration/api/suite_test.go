@@ -58,8 +58,8 @@ func actInSuite(t *testing.T, b *fencepost.Broker, action string) error {
 }
 
 func TestSuiteVerdict(t *testing.T) {
-	const test, class = "/scenario?scope=test ", "/scenario?scope=class "
-	const quiet, wayOut, unfired = "wrote no record", "records: 0", "never fired"
+	const test, class, suite = "/scenario?scope=test ", "/scenario?scope=class ", "/scenario?scope=suite "
+	const quiet, unused, wayOut, unfired = "wrote no record", "no client has sent a request", "records: 0", "never fired"
 	for name, c := range map[string]struct {
 		steps []string
 		ok    bool
@@ -79,6 +79,15 @@ func TestSuiteVerdict(t *testing.T) {
 		"producer id of a past test": {[]string{test, "producer-id", test, "ping"}, true, quiet},
 		"client of a past test":      {[]string{test, "ping", test}, false, wayOut},
 		"start of an application":    {[]string{"ping", "/scenario?scope=test&when=before-test"}, true, quiet},
+
+		"global setup without a client":    {nil, true, unused},
+		"suite without a client":           {[]string{suite}, true, unused},
+		"suite with an idle producer":      {[]string{suite, "producer-id"}, true, quiet},
+		"suite with its own rule":          {[]string{suite + "faults: [drop after produce]"}, false, unfired},
+		"strict suite":                     {[]string{suite + "strict: true"}, false, wayOut},
+		"test of a class without a client": {[]string{class}, true, unused},
+		"test of a class with a producer":  {[]string{class, "producer-id"}, false, wayOut},
+		"rule of a class without a client": {[]string{class + "faults: [drop after produce]"}, false, wayOut},
 	} {
 		t.Run(name, func(t *testing.T) {
 			body := playSuite(t, []fencepost.Option{fencepost.Fault(suiteRule)}, c.steps, "/verdict?final=true&test=true")
@@ -87,6 +96,16 @@ func TestSuiteVerdict(t *testing.T) {
 				t.Errorf("got %s (%v), want ok %v and %q", body, err, c.ok, c.want)
 			}
 		})
+	}
+}
+
+// Without a rule of the flags, a broker is probably that of one test, which is meant to use it.
+func TestUnusedBrokerWithoutRules(t *testing.T) {
+	for _, steps := range [][]string{nil, {"/scenario?scope=suite"}, {"/scenario?scope=class"}} {
+		var v web.Verdict
+		if err := json.Unmarshal(playSuite(t, nil, steps, "/verdict?final=true&test=true"), &v); err != nil || v.OK {
+			t.Errorf("%q: got %+v (%v), want a failure", steps, v, err)
+		}
 	}
 }
 

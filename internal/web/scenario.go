@@ -20,6 +20,7 @@ const (
 const (
 	TestScope  = "test"
 	ClassScope = "class" // or a module
+	SuiteScope = "suite" // one verdict covers all tests
 )
 
 // A ScenarioStep has the parameters of POST /scenario. Each may be "".
@@ -31,7 +32,7 @@ func (s *Server) startScenario(w http.ResponseWriter, r *http.Request) error {
 	if r.URL.Query().Has("when") && !slices.Contains(known, when) {
 		return badRequest(fmt.Sprintf("invalid when %q", when), "one of "+shortList(known), text.Suggest(when, known))
 	}
-	scope, scopes := r.URL.Query().Get("scope"), []string{TestScope, ClassScope}
+	scope, scopes := r.URL.Query().Get("scope"), []string{TestScope, ClassScope, SuiteScope}
 	if r.URL.Query().Has("scope") && !slices.Contains(scopes, scope) {
 		return badRequest(fmt.Sprintf("invalid scope %q", scope), "one of "+shortList(scopes), text.Suggest(scope, scopes))
 	}

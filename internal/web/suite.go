@@ -15,6 +15,8 @@ type Suite interface {
 	Unfired() []fault.Status
 	// MayWriteNothing reports whether the test can pass without any record.
 	MayWriteNothing() bool
+	// HasRequests reports whether a client has sent a request in the test.
+	HasRequests() bool
 	// Warnings returns those about all tests so far.
 	Warnings() []string
 }
@@ -22,6 +24,7 @@ type Suite interface {
 const (
 	expectNoRecords = `if the test is meant to write nothing, give a topic "records: 0", or set "expect: nothing"; see fencepost docs in-tests#tests-without-records`
 	nothingChecked  = "the test wrote no record, so nothing was checked: does it flush its producer?\n" + expectNoRecords
+	nothingSent     = "no client has sent a request, so nothing was checked: do the clients use this broker?\n" + expectNoRecords
 )
 
 // testVerdict returns the final verdict on one test of a suite.
@@ -37,6 +40,9 @@ func (s *Server) testVerdict(r verdict.Report, strict bool) Verdict {
 	}
 	v = NewVerdict(r, nil)
 	v.OK, v.Warnings = true, []string{nothingChecked}
+	if !s.o.Suite.HasRequests() {
+		v.Warnings = []string{nothingSent}
+	}
 	return v
 }
 

@@ -38,3 +38,24 @@ def test_flags_without_effect(pytester: pytest.Pytester) -> None:
     result.assert_outcomes(passed=1, warnings=2)
     result.stdout.fnmatch_lines(["*undoes --topic audit*", '*"drop after fetch" never fired'])
     pytester.runpytest("-k", "duplicates", "-Werror::fencepost.FencepostWarning").assert_outcomes(passed=1)
+
+
+SESSION = """
+import pytest
+from fencepost import run
+
+@pytest.fixture(scope="session")
+def bootstrap_servers():
+    with run(flags=["--fault=drop after produce"]) as broker:
+        yield broker.bootstrap_servers
+
+def test_settings(bootstrap_servers):
+    assert ":" in bootstrap_servers
+"""
+
+
+def test_selected_test_sends_nothing(pytester: pytest.Pytester) -> None:
+    pytester.makepyfile(SESSION)
+    result = pytester.runpytest("-k", "settings")
+    result.assert_outcomes(passed=1, warnings=2)
+    result.stdout.fnmatch_lines(["*no client has sent a request*", '*"drop after produce" never fired'])

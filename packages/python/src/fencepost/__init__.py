@@ -37,7 +37,7 @@ def run(*faults: str, flags: Iterable[str] = (), **scenario: Any) -> Iterator[Fe
     such as topics=["orders:3"].
     """
     with contextlib.closing(Fencepost(*_start_arguments(flags, scenario))) as broker:
-        broker._reset("/scenario?scope=test", faults, scenario)
+        broker._reset("/scenario?scope=suite", faults, scenario)
         yield broker
         broker._check_at_end()
 
