@@ -27,6 +27,7 @@ func TestPageWithClients(t *testing.T) {
 		{"search", testSearch},
 		{"aborted records", testAborted},
 		{"times and JSON", testTimesAndJSON},
+		{"one line for each record", testRecordLines},
 		{"schemas", testSchemas},
 		{"groups and doubts", testGroupsAndDoubts},
 		{"a share group", testShareGroup},
@@ -113,6 +114,7 @@ func testSchemas(p *page) {
 	p.Await(`document.getElementById("version").innerText !== "" && !document.getElementById("decode").checkVisibility()`)
 	p.start(fencepost.Topic("orders", 1), fencepost.Schema("orders=../schema/testdata/common/money.proto"))
 	p.check(p.broker.Write(p.t.Context(), "orders", `{"cents": 499}`))
+	p.click("#records summary")
 	p.shows("#records .bytes", `{ "cents": 499 }`)
 	p.click("#decode")
 	p.shows("#records .bytes", "AAAAAAEACPMD")
@@ -209,7 +211,11 @@ func testTimesAndJSON(p *page) {
 	p.produce(records...)
 	value := func(offset int, want string) {
 		p.t.Helper()
-		p.Await(fmt.Sprintf(`document.querySelector('#records [data-key="record orders 0 %d"] td:nth-child(4)').innerText === %s`, offset, strconv.Quote(want)))
+		p.Await(fmt.Sprintf(`document.querySelector('#records [data-key="record orders 0 %d"] .value').innerText === %s`, offset, strconv.Quote(want)))
+	}
+	p.shows("#records tr:first-child summary", long[:200]+"…")
+	for range records {
+		p.click("#records details:not([open]) summary")
 	}
 	value(0, formatted)
 	value(1, `{"cut":[1,`)
@@ -217,11 +223,25 @@ func testTimesAndJSON(p *page) {
 	value(3, "base64 /wA=")
 	p.shows("#records tr:first-child time", "2023-11-15 03:43:20.123")
 	p.has("main img", 0)
-	p.shows("#records summary small", "5,000 characters")
-	p.click("#records summary")
-	p.shows("#records details .bytes", long)
+	value(4, long)
 	p.click("#format")
 	value(0, stored)
+}
+
+func testRecordLines(p *page) {
+	const trace = "00-0123456789abcdef0123456789abcdef-0123456789abcdef-01"
+	const heights = `[...document.querySelectorAll("#records tbody tr")].map((r) => r.offsetHeight)`
+	key := strings.Repeat("k", 300)
+	p.start(fencepost.Topic("orders", 1))
+	p.produce(&kgo.Record{Topic: "orders", Value: []byte("short")}, &kgo.Record{
+		Topic: "orders", Key: []byte(key), Value: []byte(strings.Repeat("one\ntwo ", 100)),
+		Headers: []kgo.RecordHeader{{Key: "traceparent", Value: []byte(trace)}, {Key: "<b>"}},
+	})
+	p.shows("#records summary > small", "2 headers")
+	p.Await(`Math.max(...` + heights + `) < 1.5 * Math.min(...` + heights + `)`)
+	p.click("#records summary")
+	p.shows("#records .headers > *", "traceparent", trace, "<b>", "null")
+	p.shows("#records tr:first-child .key", key)
 }
 
 // consume reads n records in the group billing.

@@ -35,6 +35,7 @@ func TestPage(t *testing.T) {
 		{"picture of a finding", testFindingPicture},
 		{"picture without events", testPictureWithoutEvents},
 		{"picture of a retry", testRetryPicture},
+		{"first screen follows", testFeatured},
 		{"producers", testProducers},
 		{"records", testReadAndWrite},
 		{"brokers and groups", testBrokersAndGroups},
@@ -288,6 +289,39 @@ func testRetryPicture(t *testing.T, b *browser) {
 	windows := `[...document.querySelectorAll("#batches .window")].map((w) => w.innerText.replace(/\s+/g, " ")).join(" | ")`
 	b.await(windows + ` === "20–29 30–39 40–49 50–59 60–69 | 20–29 30–39 40–49 50–59 60–69"`)
 	b.await(`document.querySelectorAll("#batches .marked").length === 2`)
+	checkConsole(t, b)
+}
+
+func testFeatured(t *testing.T, b *browser) {
+	h := b.visit(t)
+	shows := func(text string) { t.Helper(); b.await(pictureText("#example") + `.includes("` + text + `")`) }
+	click := func(selector string) { run[any](b, `document.querySelector(arguments[0]).click()`, selector) }
+	h.addRule(loseEveryAck)
+	retry := func(epoch int16, first int32) {
+		for range 2 {
+			h.produce(batch{topic: "orders", producer: 1000, epoch: epoch, first: first, records: 1})
+		}
+	}
+	retry(0, 0)
+	shows("The broker has the sequence number 0")
+	retry(0, 1)
+	shows("The broker has the sequence number 1")
+	retry(0, 5)
+	shows("error OUT_OF_ORDER_SEQUENCE_NUMBER")
+
+	click("#example [data-do=keep-batch]")
+	retry(1, 0)
+	retry(0, 2)
+	b.await(rows + ` === 5 && ` + row(0) + `.includes("INVALID_PRODUCER_EPOCH")`)
+	run[any](b, `document.dispatchEvent(new Event("redraw"))`)
+	shows("error OUT_OF_ORDER_SEQUENCE_NUMBER")
+	click("#example [data-do=follow-batches]")
+	shows("no retry can change that: the broker rejects every batch of the old epoch 0")
+
+	click("#batches > li:last-child summary")
+	shows("The broker has the sequence number 0")
+	click("#batches > li:last-child summary")
+	shows("error INVALID_PRODUCER_EPOCH")
 	checkConsole(t, b)
 }
 

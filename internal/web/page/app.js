@@ -5,6 +5,7 @@ import { refreshCommand } from "./command.js";
 import { $, button, el, onAction, onRedraw, parse, patch, redraw, request } from "./dom.js";
 import { explain } from "./examples.js";
 import { refreshRules, startFaults } from "./faults.js";
+import { featured, forgetChoice, startFeatured } from "./featured.js";
 import { refreshGroups, startGroups } from "./groups.js";
 import { forgetRecords, refreshPartition } from "./partition.js";
 import { refreshRecords, showChosen, startRecords } from "./records.js";
@@ -15,11 +16,12 @@ const REFRESH_DELAY = 400; // ms from an event to the next refresh, and between 
 const REFRESH_INTERVAL = 5000; // ms without events
 const RETRY_INTERVAL = 1000; // ms, while the server does not respond
 
-const drawExample = () => patch($("example"), explain(hasTopics(), hasFindings()));
+const drawExample = () => patch($("example"), featured(hasFindings()) ?? explain(hasTopics()));
 
 // clear forgets all events, after a reset of the broker.
 function clear() {
   clearBatches();
+  forgetChoice();
   forgetRecords();
 }
 
@@ -96,6 +98,7 @@ function setGone(gone) {
 startVerdict();
 startFaults();
 startBatches();
+startFeatured();
 startTopics(() => { showChosen(); refreshPartition().catch(() => {}); });
 startRecords();
 startGroups();

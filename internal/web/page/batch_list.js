@@ -1,6 +1,7 @@
 // The list of batches. Each line has all attempts to write one batch, and opens to its picture.
 import { batches, isNonidempotent, keyOf, partitionOf } from "./batch.js";
 import { $, details, el, isOpen, number, onAction, onRedraw, patch, plural, range } from "./dom.js";
+import { toggleChoice } from "./featured.js";
 import { recordsOf } from "./partition.js";
 import { picture } from "./batch_picture.js";
 
@@ -136,6 +137,10 @@ export function clearBatches() {
 export function startBatches() {
   onRedraw(draw);
   onAction("more", showNew);
+  $("batches").addEventListener("click", ({ target }) => { // before the click opens or closes the batch
+    const batch = target.closest("#batches > li > details > summary")?.parentNode;
+    if (batch) toggleChoice(batch.parentNode.dataset.key, !batch.open);
+  });
   for (const id of ["topic", "notable"]) $(id).addEventListener("change", showNew);
   draw();
 }

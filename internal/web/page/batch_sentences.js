@@ -77,6 +77,9 @@ export function conclusion(events) {
       ? "An idempotent producer numbers its records, so the broker would have recognized the second delivery."
       : "The broker recognizes a retry only if it has the same producer id, epoch and sequence numbers.")];
   }
+  if (copies === 0 && events.some((e) => e.result.outcome === "fenced")) {
+    return ["", `This batch is not stored, and no retry can change that: the broker rejects every batch of the old epoch ${first.epoch}.`];
+  }
   if (copies === 0) return ["bad", `✗ ${choose(first, "The record is", "The records are")} not stored, unless the producer sends ${them} again.`];
   if (!events.some((e) => e.response.status === "returned" && e.response.code === 0)) {
     return ["", `${each} stored once, but the producer does not know it. If the application sends ${them} again in another batch, ${choose(first, "it is", "they are")} stored twice.`];

@@ -1,5 +1,4 @@
 // Two examples that explain the page before anything was produced: a lost response without and with idempotence.
-import { batches } from "./batch.js";
 import { details, el } from "./dom.js";
 import { picture } from "./batch_picture.js";
 
@@ -20,18 +19,8 @@ const IDEMPOTENT = [
   example(2, { ...numbers, result: { outcome: "duplicate", base_offset: 0 }, response: acknowledged }),
 ];
 
-let repaired; // the key of the batch that is shown
-
-// explain shows with one picture why idempotence helps: with a batch whose response was lost, or with two examples.
-// If there are findings, the examples are closed, because findings have their own pictures.
-export function explain(hasTopics, hasFindings) {
-  if (!hasFindings && !batches.has(repaired)) {
-    repaired = [...batches].find(([, events]) => events.some((e) => e.result.outcome === "duplicate") && events.some((e) => e.response.status !== "returned"))?.[0];
-  }
-  if (!hasFindings && repaired) {
-    const events = batches.get(repaired);
-    return [el("h2", {}, "A response was lost, and nothing was stored twice"), el("p", { class: "hint" }, "This is what happened to one batch:"), picture(events.toSorted((a, b) => a.attempt - b.attempt))];
-  }
+// explain shows why idempotence helps. The examples are closed once there are topics, which have their own pictures.
+export function explain(hasTopics) {
   return details("examples", { atFirst: !hasTopics }, el("h2", {}, "What happens if a response is lost?"), () =>
     el("div", { class: "pair" },
       el("div", {}, el("h3", {}, "Example: a producer without idempotence"), picture(PLAIN, { known: PLAIN })),

@@ -1,26 +1,40 @@
-// A table of records, with their times and formatted JSON.
-import { $, details, el, number, table } from "./dom.js";
+// A table of records. Each takes one line, and opens to its whole key, its headers and its formatted value.
+import { $, details, el, isOpen, plural, table } from "./dom.js";
 import { formatJSON } from "./json.js";
 
 /** @typedef {string | null | {base64: string}} Bytes */
 /** @typedef {{partition: number, offset: number, time: string, key: Bytes, value: Bytes, headers?: {key: string, value: Bytes}[]}} StoredRecord */
 
-const MAX_TEXT = 2000; // characters that are shown of a key or value until it is opened
-const PREVIEW = 200; // characters that are shown of a longer one
+const PREVIEW = 200; // characters of a key or value that a closed record has, more than fit its line
+
+/** @param {string} text */
+const preview = (text) => (text.length > PREVIEW ? `${text.slice(0, PREVIEW)}…` : text);
 
 /**
  * @param {Bytes} bytes
- * @param {string} key identifies it on the page
- * @param {boolean} [format] whether JSON is indented
+ * @param {(text: string) => string} [adapt] shortens or formats the text
  */
-function content(bytes, key, format) {
+function content(bytes, adapt = (text) => text) {
   if (bytes === null) return el("small", {}, "null");
   if (bytes === "") return el("small", {}, "empty");
   const isText = typeof bytes === "string";
-  const text = isText ? bytes : bytes.base64;
-  const all = () => el("span", { class: "bytes" }, format ? formatJSON(text) : text);
-  return [!isText && el("small", {}, "base64 "),
-    text.length <= MAX_TEXT ? all() : details(key, {}, [`${text.slice(0, PREVIEW)}… `, el("small", {}, `${number(text.length)} characters`)], all)];
+  return [!isText && el("small", {}, "base64 "), el("span", { class: "bytes" }, adapt(isText ? bytes : bytes.base64))];
+}
+
+/**
+ * valueOf shows the value and the headers of a record.
+ * @param {StoredRecord} r
+ * @param {string} key identifies the record on the page
+ */
+function valueOf(r, key) {
+  const format = /** @type {HTMLInputElement} */ ($("format")).checked;
+  const headers = r.headers ?? [];
+  const summary = isOpen(key) ? el("small", {}, headers.length > 0 ? "Headers and value" : "Value")
+    : [el("span", { class: "line" }, content(r.value, preview)), headers.length > 0 && el("small", {}, plural(headers.length, "header"))];
+  return details(key, {}, summary, () => [
+    headers.length > 0 && el("dl", { class: "headers" }, headers.map((h) => [el("dt", {}, content(h.key)), el("dd", {}, content(h.value))])),
+    el("div", { class: "value" }, content(r.value, format ? formatJSON : undefined)),
+  ]);
 }
 
 /**
@@ -41,13 +55,11 @@ function time(text) {
  * @param {boolean} [withPartition] whether the table has a column for it
  */
 export function recordTable(topic, records, label, withPartition) {
-  const format = /** @type {HTMLInputElement} */ ($("format")).checked;
-  const withHeaders = records.some((r) => r.headers);
-  const columns = [withPartition && "Partition", "Offset", "Time", "Key", "Value", withHeaders && "Headers"];
+  const columns = [withPartition && "Partition", "Offset", "Time", "Key", "Value"];
   return el("div", { class: "records" }, table(label, columns.filter(Boolean), records.map((r) => {
     const key = `record ${topic} ${r.partition} ${r.offset}`;
-    const headers = (r.headers || []).map((h, i) => el("div", {}, `${h.key}: `, content(h.value, `${key} header ${i}`)));
-    const cells = [`${r.partition}`, `${r.offset}`, time(r.time), content(r.key, `${key} key`), content(r.value, `${key} value`, format), headers];
+    const recordKey = isOpen(key) ? content(r.key) : el("span", { class: "line" }, content(r.key, preview));
+    const cells = [`${r.partition}`, `${r.offset}`, time(r.time), el("div", { class: "key" }, recordKey), valueOf(r, key)];
     return { key, cells: cells.filter((_, i) => columns[i]) };
   })));
 }
