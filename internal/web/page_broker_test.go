@@ -114,7 +114,7 @@ func testSchemas(p *page) {
 	p.Await(`document.getElementById("version").innerText !== "" && !document.getElementById("decode").checkVisibility()`)
 	p.start(fencepost.Topic("orders", 1), fencepost.Schema("orders=../schema/testdata/common/money.proto"))
 	p.check(p.broker.Write(p.t.Context(), "orders", `{"cents": 499}`))
-	p.click("#records summary")
+	p.click("#records .record")
 	p.shows("#records .bytes", `{ "cents": 499 }`)
 	p.click("#decode")
 	p.shows("#records .bytes", "AAAAAAEACPMD")
@@ -213,9 +213,9 @@ func testTimesAndJSON(p *page) {
 		p.t.Helper()
 		p.Await(fmt.Sprintf(`document.querySelector('#records [data-key="record orders 0 %d"] .value').innerText === %s`, offset, strconv.Quote(want)))
 	}
-	p.shows("#records tr:first-child summary", long[:200]+"…")
+	p.shows("#records tr:first-child .record", long[:200]+"…")
 	for range records {
-		p.click("#records details:not([open]) summary")
+		p.click("#records [aria-expanded=false]")
 	}
 	value(0, formatted)
 	value(1, `{"cut":[1,`)
@@ -237,9 +237,9 @@ func testRecordLines(p *page) {
 		Topic: "orders", Key: []byte(key), Value: []byte(strings.Repeat("one\ntwo ", 100)),
 		Headers: []kgo.RecordHeader{{Key: "traceparent", Value: []byte(trace)}, {Key: "<b>"}},
 	})
-	p.shows("#records summary > small", "2 headers")
+	p.shows("#records .record > small", "2 headers")
 	p.Await(`Math.max(...` + heights + `) < 1.5 * Math.min(...` + heights + `)`)
-	p.click("#records summary")
+	p.click("#records .record")
 	p.shows("#records .headers > *", "traceparent", trace, "<b>", "null")
 	p.shows("#records tr:first-child .key", key)
 }

@@ -80,6 +80,9 @@ export function conclusion(events) {
   if (copies === 0 && events.some((e) => e.result.outcome === "fenced")) {
     return ["", `This batch is not stored, and no retry can change that: the broker rejects every batch of the old epoch ${first.epoch}.`];
   }
+  if (copies === 0 && events.at(-1).result.outcome === "out_of_order") {
+    return ["", `The broker did not store this batch. The producer can send the ${choose(first, "record", "records")} again after the missing ones, or in a new epoch.`];
+  }
   if (copies === 0) return ["bad", `✗ ${choose(first, "The record is", "The records are")} not stored, unless the producer sends ${them} again.`];
   if (!events.some((e) => e.response.status === "returned" && e.response.code === 0)) {
     return ["", `${each} stored once, but the producer does not know it. If the application sends ${them} again in another batch, ${choose(first, "it is", "they are")} stored twice.`];

@@ -1,11 +1,19 @@
 // A table of records. Each takes one line, and opens to its whole key, its headers and its formatted value.
-import { $, details, el, isOpen, plural, table } from "./dom.js";
+import { $, el, onAction, plural, redraw, table } from "./dom.js";
 import { formatJSON } from "./json.js";
 
 /** @typedef {string | null | {base64: string}} Bytes */
 /** @typedef {{partition: number, offset: number, time: string, key: Bytes, value: Bytes, headers?: {key: string, value: Bytes}[]}} StoredRecord */
 
 const PREVIEW = 200; // characters of a key or value that a closed record has, more than fit its line
+
+/** @type {Set<string>} the keys of the records that the user has opened */
+const opened = new Set();
+
+onAction("toggle-record", (/** @type {{record: string}} */ { record }) => {
+  if (!opened.delete(record)) opened.add(record);
+  redraw();
+});
 
 /** @param {string} text */
 const preview = (text) => (text.length > PREVIEW ? `${text.slice(0, PREVIEW)}…` : text);
@@ -29,12 +37,16 @@ function content(bytes, adapt = (text) => text) {
 function valueOf(r, key) {
   const format = /** @type {HTMLInputElement} */ ($("format")).checked;
   const headers = r.headers ?? [];
-  const summary = isOpen(key) ? el("small", {}, headers.length > 0 ? "Headers and value" : "Value")
-    : [el("span", { class: "line" }, content(r.value, preview)), headers.length > 0 && el("small", {}, plural(headers.length, "header"))];
-  return details(key, {}, summary, () => [
+  /** @param {...unknown} label */
+  const toggle = (...label) => el("button", { type: "button", class: "record", "data-do": "toggle-record", "data-record": key, "aria-expanded": `${opened.has(key)}` }, label);
+  if (!opened.has(key)) {
+    return toggle(el("span", { class: "line" }, content(r.value, preview)), headers.length > 0 && el("small", {}, plural(headers.length, "header")));
+  }
+  return [
+    toggle(el("small", {}, headers.length > 0 ? "Headers and value" : "Value")),
     headers.length > 0 && el("dl", { class: "headers" }, headers.map((h) => [el("dt", {}, content(h.key)), el("dd", {}, content(h.value))])),
     el("div", { class: "value" }, content(r.value, format ? formatJSON : undefined)),
-  ]);
+  ];
 }
 
 /**
@@ -58,7 +70,7 @@ export function recordTable(topic, records, label, withPartition) {
   const columns = [withPartition && "Partition", "Offset", "Time", "Key", "Value"];
   return el("div", { class: "records" }, table(label, columns.filter(Boolean), records.map((r) => {
     const key = `record ${topic} ${r.partition} ${r.offset}`;
-    const recordKey = isOpen(key) ? content(r.key) : el("span", { class: "line" }, content(r.key, preview));
+    const recordKey = opened.has(key) ? content(r.key) : el("span", { class: "line" }, content(r.key, preview));
     const cells = [`${r.partition}`, `${r.offset}`, time(r.time), el("div", { class: "key" }, recordKey), valueOf(r, key)];
     return { key, cells: cells.filter((_, i) => columns[i]) };
   })));

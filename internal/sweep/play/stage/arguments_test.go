@@ -4,11 +4,11 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/kafkatest"
 )
 
 func TestWithBrokers(t *testing.T) {
-	b := fencepost.RunT(t)
+	b := kafkatest.RunT(t)
 	_, port, _ := strings.Cut(b.Addr(), ":")
 	for arg, want := range map[string]string{
 		"{brokers}":                          b.Addr(),
