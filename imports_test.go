@@ -124,6 +124,7 @@ var allowedImports = map[string][]string{
 	"integration/frameworks/configured": nil,
 
 	"bench":                        {"internal/testkit/fixture", "internal/producer", "internal/recordbatch"},
+	"integration/handlers":         {"kafkatest", anyInternal},
 	"integration/docs":             nil,
 	"integration/docs/picture":     nil,
 	"integration":                  {"", anyInternal},

@@ -5,18 +5,19 @@ import sys
 
 from confluent_kafka import KafkaError, Producer
 
-producer = Producer({"bootstrap.servers": os.environ["KAFKA_BOOTSTRAP_SERVERS"], "enable.idempotence": True, "delivery.timeout.ms": 5000})
 
-
-def error_of(topic, value):
+def error_of(producer, topic, value):
     errors = []
     producer.produce(topic, value, on_delivery=lambda error, _: errors.append(error))
     producer.flush()
     return errors[0]
 
 
-if any(error_of("orders", f"order-{n}") for n in range(3)):
+settings = {"bootstrap.servers": os.environ["KAFKA_BOOTSTRAP_SERVERS"], "enable.idempotence": True, "socket.timeout.ms": 2000}
+orders = Producer(settings)
+if any(error_of(orders, "orders", f"order-{n}") for n in range(3)):
     sys.exit(1)
-while error := error_of("audit", "done"):
+audit = Producer({**settings, "delivery.timeout.ms": 5000})
+while error := error_of(audit, "audit", "done"):
     if error.code() != KafkaError._MSG_TIMED_OUT:
         sys.exit(1)
