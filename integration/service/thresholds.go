@@ -19,6 +19,7 @@ func init() {
 	designs["freezes"] = func() { handleValid(bookUnlessFrozen) }
 	designs["sequence"] = func() { handleValid(bookInSequence) }
 	designs["seats"] = func() { handleValid(issueTickets) }
+	designs["notes"] = func() { handleValid(storeNote) }
 	designs["prices"] = func() { handleValid(storePrice) }
 }
 
@@ -172,4 +173,15 @@ func storePrice(p struct{ Item, Cents int64 }) error {
 		return errIncomplete
 	}
 	return statement{"INSERT INTO prices VALUES ($1, $2) ON CONFLICT (item) DO UPDATE SET cents = excluded.cents", p.Item, p.Cents}.run()
+}
+
+// storeNote removes zero bytes, so the copy of a record overwrites its row.
+func storeNote(n struct {
+	Item  int64
+	Event string
+}) error {
+	if n.Item == 0 {
+		return errIncomplete
+	}
+	return statement{"INSERT INTO notes VALUES ($1, $2) ON CONFLICT (item) DO UPDATE SET note = excluded.note", n.Item, strings.ReplaceAll(n.Event, "\x00", "")}.run()
 }

@@ -8,5 +8,6 @@ CREATE TABLE frozen (customer text PRIMARY KEY);
 CREATE TABLE dead_letters (value bytea);
 CREATE TABLE tickets (id text, seat integer, PRIMARY KEY (id, seat));
 CREATE TABLE prices (item bigint PRIMARY KEY, cents bigint);
+CREATE TABLE notes (item bigint PRIMARY KEY, note text);
 INSERT INTO stock VALUES ('lamp', 12);
 INSERT INTO meters VALUES ('hall', 0);

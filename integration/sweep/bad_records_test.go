@@ -82,6 +82,22 @@ func TestDependencyCopiedRecord(t *testing.T) {
 	}
 }
 
+// TestDependencyCopyIsNotRejected has passes that must say what they have not tested.
+func TestDependencyCopyIsNotRejected(t *testing.T) {
+	t.Parallel()
+	for design, why := range map[string]string{"notes": "has accepted the added record", "prices": "no call has failed"} {
+		t.Run(design, func(t *testing.T) {
+			tier.Need(t, tier.EndToEnd)
+			t.Parallel()
+			input := twelveRecords(t, `{"event": "e-%[1]d", "item": 70%02[1]d, "cents": 4%02[1]d5}`)
+			r := sweepCommand(t, nil, []string{input, withTables(t, "thresholds.sql"), "--only=unstorable"}, service(t, design, ""))
+			if wantWholePass(t, r); !strings.Contains(fmt.Sprint(r.NotTried), why) {
+				t.Errorf("not tried lacks %q: %v", why, r.NotTried)
+			}
+		})
+	}
+}
+
 func TestDependencyHugeNumbers(t *testing.T) {
 	t.Parallel()
 	const offer = "(use --only '*' --only huge-numbers --forbid huge-numbers)"

@@ -72,7 +72,7 @@ func (p *Project) Scenario() string {
 	for _, key := range sweepKeys {
 		p.writeKey(&out, "  ", key)
 	}
-	fmt.Fprintf(&out, "  # forbid: [%s]  # otherwise these faults only warn; see fencepost docs cells#faults-that-only-warn\n", strings.Join(faults.ThatOnlyWarn(), ", "))
+	fmt.Fprintf(&out, "  # forbid: [%s]  # newer faults, which fail a sweep only if named; first read fencepost docs cells#faults-that-only-warn\n", strings.Join(faults.ThatOnlyWarn(), ", "))
 	return out.String()
 }
 

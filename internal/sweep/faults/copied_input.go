@@ -28,7 +28,7 @@ func newHugeNumbersFault() *Fault {
 		if _, model := placeOfCopy(b); copyOf(b, model, unstorable.WithBadTexts).HasBadText {
 			return ""
 		}
-		return "the input has no text that the sweep can change, so the database may store the record of the cell " + cell.Unstorable
+		return "no free text varies in the input, so the database may store the record of the cell " + cell.Unstorable + "; try it only if a huge number does no harm"
 	}
 	return f
 }

@@ -57,7 +57,10 @@ func judgeService(decision *Decision, r *recording.Recording, b *baseline.Baseli
 		decision.Notes = lists.Filter(decision.Notes, note.Note.IsBlock)
 	}
 	if r.Accepted {
-		keepOnlyBlock(decision, r)
+		keepOnlyBlock(decision)
+	}
+	if r.Cell.Fault == cell.Unstorable && len(decision.Problems) == 0 {
+		decision.Untried = append(decision.Untried, whyNotRejected(r, b)...)
 	}
 	if r.BadRecord != "" {
 		for i := range decision.Problems {
@@ -71,12 +74,21 @@ func judgeService(decision *Decision, r *recording.Recording, b *baseline.Baseli
 }
 
 // keepOnlyBlock drops what the outputs show, because the program has accepted the added record. That may rightly change any of them.
-func keepOnlyBlock(decision *Decision, r *recording.Recording) {
+func keepOnlyBlock(decision *Decision) {
 	decision.Problems = lists.Filter(decision.Problems, func(p Problem) bool { return p.Outcome == cell.Blocked })
 	decision.Notes = lists.Filter(decision.Notes, note.Note.IsBlock)
-	if r.Cell.Fault == cell.Unstorable && len(decision.Problems) == 0 {
-		decision.Untried = append(decision.Untried, trial.Untried{What: "a record that the database rejects", Why: "the program has accepted the added record"})
+}
+
+// whyNotRejected returns the entry for a copied record that the database has not rejected, or nil.
+func whyNotRejected(r *recording.Recording, b *baseline.Baseline) []trial.Untried {
+	const what, see = "a record that the database rejects", "; see fencepost docs cells#a-bad-record-that-can-be-read"
+	switch {
+	case !r.Reached || firstFailure(r, b) != "":
+		return nil
+	case r.Accepted:
+		return trial.NotTried(what, "the program has accepted the added record"+see, "")
 	}
+	return trial.NotTried(what, "no call has failed for the added record, so the program has skipped it or its driver has rejected it"+see, "")
 }
 
 // judgeByRules judges a cell whose fault has its own comparison.

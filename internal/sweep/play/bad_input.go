@@ -1,6 +1,7 @@
 package play
 
 import (
+	"fmt"
 	"slices"
 
 	"github.com/fencepostmq/fencepost/internal/cell"
@@ -100,7 +101,7 @@ func (p *Player) ordinaryOutputs() (all []string) {
 			continue
 		}
 		for _, r := range outputs[sink.Name] {
-			all = append(all, sink.Name+"\n"+string(r.Value))
+			all = append(all, fmt.Sprintf("%s %q %q", sink.Name, r.Value, r.Headers)) // the headers of a row are its columns
 		}
 	}
 	slices.Sort(all)
