@@ -3,7 +3,6 @@ package main
 import (
 	"encoding/json"
 	"log"
-	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -57,12 +56,12 @@ func (e orderEvent) handle() error {
 	switch {
 	case e.Type == "placed":
 		return once(mark, row)
-	case e.Type == "amended" && strings.Contains(bug, "swallows-errors"): // with the statements of the handler above
+	case e.Type == "amended" && hasBug("swallows-errors"): // with the statements of the handler above
 		log.Print(once(mark, row))
 		return nil
 	case e.Type == "amended":
 		return once(mark, row)
-	case strings.Contains(bug, "no-inbox"):
+	case hasBug("no-inbox"):
 		return addRow(e.order).run()
 	}
 	return once(mark, addRow(e.order))

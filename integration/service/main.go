@@ -40,6 +40,7 @@ func main() {
 		log.Fatalf("unknown design %q", args[0])
 	}
 	dir, bug = args[1], args[2]
+	check(checkBugs(bug))
 	design()
 }
 

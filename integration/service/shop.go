@@ -3,8 +3,6 @@ package main
 import (
 	"encoding/json"
 	"log"
-	"slices"
-	"strings"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 )
@@ -14,9 +12,8 @@ func init() { designs["sql-shop"] = sqlShop }
 // sqlShop writes a row of the ledger for each order. Its bugs are independent of each other, and BUG lists them with commas.
 func sqlShop() {
 	database = open("DATABASE_URL")
-	has := func(name string) bool { return slices.Contains(strings.Split(bug, ","), name) }
 	write := func(o order) error {
-		if has("checks-first") {
+		if hasBug("checks-first") {
 			return unless("ledger", o, addRow(o).run)
 		}
 		return statement{"INSERT INTO ledger (order_id, cents) SELECT $1, $2 WHERE NOT EXISTS (SELECT 1 FROM ledger WHERE order_id = $1)", o.ID, o.Cents}.run()
@@ -26,12 +23,12 @@ func sqlShop() {
 		batch := client.PollFetches(ctx).Records()
 		for _, r := range batch {
 			var o order
-			if err := json.Unmarshal(r.Value, &o); err != nil && has("skips-the-rest") {
+			if err := json.Unmarshal(r.Value, &o); err != nil && hasBug("skips-the-rest") {
 				break
 			} else if err != nil {
 				continue
 			}
-			if err := write(o); err != nil && !has("swallows-errors") {
+			if err := write(o); err != nil && !hasBug("swallows-errors") {
 				log.Fatal(err)
 			}
 		}
