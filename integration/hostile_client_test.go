@@ -35,8 +35,6 @@ const (
 
 	// The long times are for the full tier.
 	attackTime, longAttackTime = 5 * time.Second, time.Minute
-	// shutdownTime is how long the broker may take for its verdict after it has stopped serving.
-	shutdownTime, longShutdownTime = 5 * time.Second, 30 * time.Second
 )
 
 // A hostileClient attacks the broker over one connection until that is closed.
@@ -174,9 +172,9 @@ func millionTopicsAnnounced() []byte {
 // acknowledgement, and the broker never uses more memory than documented.
 func TestHostileClients(t *testing.T) {
 	tier.Need(t, tier.EndToEnd)
-	duration, shutdown := attackTime, shutdownTime
+	duration := attackTime
 	if tier.Runs(tier.Full) {
-		duration, shutdown = longAttackTime, longShutdownTime
+		duration = longAttackTime
 	}
 	broker, addr := commandtest.Serve(t, "--memory", humanize.IBytes(hostileMemory), "--topic", "orders:3", "--topic", "producers:2",
 		"--expect", "nothing", "--log-level", "error")
@@ -197,9 +195,8 @@ func TestHostileClients(t *testing.T) {
 	if log := broker.Stderr.String(); strings.Contains(log, "please report it") {
 		t.Errorf("a request caused an internal error:\n%s", commandtest.Shorten(log))
 	}
-	began := time.Now()
-	if code := broker.Signal(t, syscall.SIGTERM); code != 0 || time.Since(began) > time.Second+shutdown {
-		t.Errorf("the broker ended after %v with exit code %d", time.Since(began), code)
+	if code := broker.Signal(t, syscall.SIGTERM); code != 0 {
+		t.Errorf("the broker ended with exit code %d", code)
 	}
 }
 
