@@ -1,4 +1,4 @@
-# Publishes a version when its tag is pushed, see "Releasing" in CONTRIBUTING.md.
+# Publishes a version when its tag is pushed, see RELEASING.md.
 name: release
 on:
   push:

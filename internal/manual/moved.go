@@ -139,7 +139,7 @@ var moved = map[string]string{
 
 // outside has the pages of earlier releases whose text is no longer in the binary, each with what is printed in its place.
 var outside = map[string]string{
-	"releasing": "# Releasing\n\nThe steps of a release are in " + repositoryURL + "CONTRIBUTING.md#releasing\n",
+	"releasing": "# Releasing\n\nThe steps of a release are in " + repositoryURL + "RELEASING.md\n",
 }
 
 // successor returns the reference that replaces a page or a section, and reports whether there is one.
