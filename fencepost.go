@@ -12,9 +12,19 @@
 package fencepost
 
 import (
+	"embed"
 	"runtime/debug"
 	"sync"
+
+	"github.com/fencepostmq/fencepost/internal/manual"
 )
+
+// pages are embedded here because a package can embed only files below itself, and a package in docs would be public API.
+//
+//go:embed docs/*.md
+var pages embed.FS
+
+func init() { manual.Register(pages) }
 
 // Version returns the module version of the binary, or the revision that it was built from.
 func Version() string { return version() }

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	configs "github.com/fencepostmq/fencepost/internal/broker/config"
+	"github.com/fencepostmq/fencepost/internal/optional"
 	"github.com/fencepostmq/fencepost/internal/readback"
 	"github.com/fencepostmq/fencepost/internal/server"
 	"github.com/fencepostmq/fencepost/internal/sweep"
@@ -185,7 +186,7 @@ func (p *Program) sweep(ctx context.Context, t TB, c *sweepConfig) (*result.Resu
 			t.Logf("fencepost: %s", step.Note)
 		}
 	}
-	o.Schemas, o.Start = registryOf(broker).flags, launcher(c.Broker, o.Promises)
+	o.Schemas, o.Start = optional.RegistryOf(broker).Flags, launcher(c.Broker, o.Promises)
 	o.Secrets = append(broker.Users.Passwords(), configs.Secrets(broker.BrokerConfigs)...)
 	for _, pattern := range slices.Concat(c.Only, c.Skip) {
 		if err := sweep.CheckPattern(&o.Program, pattern); err != nil {
@@ -265,7 +266,11 @@ func launcher(options []Option, promises []string) func(stage.Launch) (play.Brok
 		for _, promise := range promises {
 			all = append(all, Expect(naming.InRun(promise, l.Run)))
 		}
-		return startRun(l, all...)
+		b, err := l.Start(HTTP, all...)
+		if err != nil {
+			return nil, err // a nil *Broker would be no nil play.Broker
+		}
+		return b, nil
 	}
 }
 

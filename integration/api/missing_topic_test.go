@@ -1,4 +1,4 @@
-package fencepost_test
+package api
 
 import (
 	"fmt"
@@ -41,7 +41,7 @@ func TestMissingTopic(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				core, log := observer.New(zap.WarnLevel)
 				b := fencepost.RunT(t, fencepost.InMemory(), fencepost.AutoCreate(true), fencepost.Log(zap.New(core)))
-				c.act(t, b, clientOf(t, b, c.client...))
+				c.act(t, b, dialingClient(t, b, c.client...))
 				var warnings []string
 				for _, entry := range log.All() {
 					warnings = append(warnings, entry.Message)
@@ -70,7 +70,7 @@ func TestFailedTestNamesMissingTopic(t *testing.T) {
 	var failed failedTest
 	synctest.Test(t, func(t *testing.T) {
 		failed.T = t
-		askFor(t, clientOf(t, fencepost.RunT(&failed, fencepost.InMemory())), "payments")
+		askFor(t, dialingClient(t, fencepost.RunT(&failed, fencepost.InMemory())), "payments")
 	})
 	const want = `a client asked for the topic payments, which does not exist: create it with fencepost.Topic("payments", 1)`
 	if !slices.Contains(failed.log, want) {
@@ -97,7 +97,7 @@ func TestMissingTopicBehindClosedGateway(t *testing.T) {
 func TestMissingTopicsAreLimited(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := fencepost.RunT(t, fencepost.InMemory())
-		cl := clientOf(t, b)
+		cl := dialingClient(t, b)
 		for i := range 150 {
 			askFor(t, cl, fmt.Sprint("topic-", i))
 		}
@@ -107,7 +107,7 @@ func TestMissingTopicsAreLimited(t *testing.T) {
 	})
 }
 
-func clientOf(t *testing.T, b *fencepost.Broker, options ...kgo.Opt) *kgo.Client {
+func dialingClient(t *testing.T, b *fencepost.Broker, options ...kgo.Opt) *kgo.Client {
 	cl, err := kgo.NewClient(append(options, kgo.SeedBrokers(b.Addr()), kgo.Dialer(b.Dial))...)
 	if err != nil {
 		t.Fatal(err)

@@ -3,7 +3,7 @@
 // This file is written against commit 2b8c6a4, and must compile and pass there, too. So it uses no later
 // name, and nothing from other test files. Add to it, but do not change it.
 
-package fencepost_test
+package api
 
 import (
 	"context"

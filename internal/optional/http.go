@@ -1,4 +1,6 @@
-package fencepost
+// Package optional has the parts of a broker that only the options of the root package add: the HTTP API with its series of tests,
+// the schema registry, and scenario files. It is not in kafkatest, because each user of that package would have to compile it.
+package optional
 
 import (
 	"context"
@@ -14,34 +16,27 @@ import (
 	"github.com/fencepostmq/fencepost/internal/server"
 	"github.com/fencepostmq/fencepost/internal/server/listener"
 	"github.com/fencepostmq/fencepost/internal/web"
+	"github.com/fencepostmq/fencepost/kafkatest"
 )
 
-// HTTP serves the page, the HTTP API and the metrics on an address such as
-// "127.0.0.1:9644". Without it there is no HTTP server.
-func HTTP(address string) Option {
-	return func(c *server.Config) error {
-		if _, _, err := net.SplitHostPort(address); err != nil {
-			return server.InvalidAddress(address)
-		}
-		c.HTTP = httpService{address}
-		return nil
-	}
+// HTTP is the server.Service of the page, the HTTP API and the metrics.
+type HTTP struct {
+	Address string
+	Version func() string
 }
 
-// An httpService is the server.Service of the option HTTP.
-type httpService struct{ address string }
-
-func (h httpService) Start(started server.Broker) (stop func(context.Context), err error) {
-	l, err := net.Listen("tcp", h.address)
+// Start listens, and serves until stop is called.
+func (h HTTP) Start(started server.Broker) (stop func(context.Context), err error) {
+	l, err := net.Listen("tcp", h.Address)
 	if err != nil {
-		return nil, &ListenError{Address: h.address, HTTP: true, Err: err}
+		return nil, &listener.ListenError{Address: h.Address, HTTP: true, Err: err}
 	}
-	b, s := started.(*Broker), server.Of(started)
+	b, s := started.(*kafkatest.Broker), server.Of(started)
 	s.HTTPAddr = listener.ReachableAddr(l.Addr())
 	schemas, _ := s.Schemas.(*schema.Registry)
 	tests := &testSeries{server: s, suite: newSuite(s)}
 	api := web.New(web.Options{
-		Journal: s.Journal, Faults: s.Faults, Seed: b.Seed(), Version: Version(), KafkaAddrs: s.Host.Addrs(), Log: s.Config.Log,
+		Journal: s.Journal, Faults: s.Faults, Seed: b.Seed(), Version: h.Version(), KafkaAddrs: s.Host.Addrs(), Log: s.Config.Log,
 		OnReset: b.Reset, OnScenario: tests.startScenario, Cluster: b, Finish: b.Finish, Connections: b.Connections, Rebalance: b.Rebalance,
 		HasPassword: passwordCheck(s.Config), SetUser: b.SetUser, RemoveUser: b.RemoveUser,
 		Advertise: b.Advertise, Producers: s.Backend.Producers, Groups: b.Groups, Clients: b, Logs: b, TopicAdmin: s, Write: s.Write,
@@ -64,13 +59,6 @@ func listTopics(s *server.Server) []web.Topic {
 		all = append(all, web.Topic{Name: name, Partitions: partitions, Records: records})
 	})
 	return all
-}
-
-// CommandFlags sets the flags of the command fencepost that equal the other options, for "Copy command" on the page. Leave
-// out --seed and --fault, which the broker adds, and passwords. Without this option, the command has only the seed, the
-// brokers, the topics and the fault rules.
-func CommandFlags(flags ...string) Option {
-	return func(c *server.Config) error { c.Flags = append([]string{}, flags...); return nil }
 }
 
 // commandLine returns the words of the command that repeats the run, with the fault rules that are active now.

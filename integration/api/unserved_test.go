@@ -1,4 +1,4 @@
-package fencepost_test
+package api
 
 import (
 	"io"

@@ -1,4 +1,5 @@
-package fencepost_test
+// Package structure checks which packages and files of the module may depend on which.
+package structure
 
 import (
 	"encoding/json"
@@ -15,7 +16,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
 )
 
-const module = "github.com/fencepostmq/fencepost"
+const module, moduleRoot = "github.com/fencepostmq/fencepost", "../../.."
 
 // anyInternal allows the import of all internal packages.
 const anyInternal = "internal/..."
@@ -109,6 +110,7 @@ var allowedImports = map[string][]string{
 	"internal/server/realcluster": {"internal/broker", "internal/fault", "internal/gateway", "internal/gateway/upstream", "internal/server", "internal/server/backend", "internal/server/listener", "internal/verdict/journal", "internal/wire"},
 	"internal/server/backend":     {"internal/broker", "internal/cluster", "internal/fault", "internal/verdict/journal", "internal/producer", "internal/wire"},
 	"internal/server/listener":    {"internal/server/backend", "internal/server/listener/certificate", "internal/cluster", "internal/fault", "internal/verdict/journal", "internal/wire/sasl", "internal/wire"},
+	"internal/optional":           {"kafkatest", "internal/broker", "internal/broker/config", "internal/fault", "internal/scenario", "internal/schema", "internal/server", "internal/server/listener", "internal/web"},
 	"internal/server/count":       {"internal/wire"},
 	"internal/server/client":      {"internal/admin", "internal/server/backend", "internal/broker/config", "internal/readback", "internal/recordbatch"},
 
@@ -124,7 +126,7 @@ var allowedImports = map[string][]string{
 	"integration/frameworks/configured": nil,
 
 	"bench":                        {"internal/testkit/fixture", "internal/producer", "internal/recordbatch"},
-	"integration/handlers":         {"kafkatest", anyInternal},
+	"integration/handlers":         nil,
 	"integration/docs":             nil,
 	"integration/docs/picture":     nil,
 	"integration":                  {"", anyInternal},
@@ -141,6 +143,7 @@ var allowedImports = map[string][]string{
 	"internal/testkit/tier":        nil,
 	"internal/testkit/results":     nil,
 	"internal/testkit/commandtest": {"internal/testkit/fixture", "internal/testkit/tier"},
+	"internal/testkit/structure":   nil,
 	"internal/testkit/surface":     nil,
 	"internal/testkit/simtest":     {anyInternal},
 	"internal/testkit/simulation":  nil,
@@ -197,7 +200,7 @@ func TestImports(t *testing.T) {
 
 var (
 	// upperLayers are our packages that a test with a broker does not compile.
-	upperLayers = regexp.MustCompile(`^$|^internal/(sweep|web|schema|scenario|gateway|recordfile|project|manual|testkit)\b`)
+	upperLayers = regexp.MustCompile(`^$|^internal/(sweep|optional|web|schema|scenario|gateway|recordfile|project|manual|testkit)\b`)
 	// lightLibraries are the only modules that such a test needs.
 	lightLibraries = regexp.MustCompile(`^(github.com/(twmb/franz-go|klauspost/compress|pierrec/lz4|dustin/go-humanize)|go.uber.org/(zap|multierr)|golang.org/x/sys)\b`)
 )
@@ -271,7 +274,9 @@ type goPackage struct {
 	Imports    []string // without those of tests
 }
 
+// listPackages also changes to the root of the module, for the rest of the test.
 func listPackages(t *testing.T) (all []goPackage) {
+	t.Chdir(moduleRoot)
 	if err := fixture.DependOn("."); err != nil { // go list reads the sources
 		t.Fatal(err)
 	}

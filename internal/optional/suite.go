@@ -1,4 +1,4 @@
-package fencepost
+package optional
 
 import (
 	"fmt"

@@ -1,4 +1,4 @@
-package fencepost_test
+package structure
 
 import (
 	"go/ast"
@@ -12,7 +12,8 @@ import (
 
 // TestFilesHaveNoCycles checks that the files of a public package do not depend on each other in a circle, apart from the type Broker and its fields.
 func TestFilesHaveNoCycles(t *testing.T) {
-	for _, dir := range []string{".", "kafkatest"} {
+	t.Chdir(moduleRoot)
+	for _, dir := range []string{".", "kafkatest", "internal/optional"} {
 		t.Run(dir, func(t *testing.T) { checkNoCycles(t, dir) })
 	}
 }

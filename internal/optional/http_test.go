@@ -1,28 +1,29 @@
-package fencepost
+package optional
 
 import (
 	"strings"
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/server"
+	"github.com/fencepostmq/fencepost/kafkatest"
 )
 
 func TestCommandLine(t *testing.T) {
 	for name, c := range map[string]struct {
-		options []Option
+		options []kafkatest.Option
 		want    string
 	}{
 		"without flags": {
-			[]Option{Brokers(3), Topic("orders", 3), Topic("audit", 1), Fault("drop after produce")},
+			[]kafkatest.Option{kafkatest.Brokers(3), kafkatest.Topic("orders", 3), kafkatest.Topic("audit", 1), kafkatest.Fault("drop after produce")},
 			"--brokers|3|--topic|orders:3|--fault|drop after produce",
 		},
 		"flags have the brokers and a topic": {
-			[]Option{Brokers(3), Topic("orders", 3), CommandFlags("--brokers", "3", "--topic", "orders:3")},
+			[]kafkatest.Option{kafkatest.Brokers(3), kafkatest.Topic("orders", 3), withFlags("--brokers", "3", "--topic", "orders:3")},
 			"--brokers|3|--topic|orders:3",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			b, err := Run(append(c.options, Seed(7), InMemory())...)
+			b, err := kafkatest.Run(append(c.options, kafkatest.Seed(7), kafkatest.InMemory())...)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -32,4 +33,8 @@ func TestCommandLine(t *testing.T) {
 			}
 		})
 	}
+}
+
+func withFlags(flags ...string) kafkatest.Option {
+	return func(c *server.Config) error { c.Flags = flags; return nil }
 }

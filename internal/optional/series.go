@@ -1,4 +1,4 @@
-package fencepost
+package optional
 
 import (
 	"context"
@@ -44,7 +44,7 @@ func (ts *testSeries) startScenario(ctx context.Context, step web.ScenarioStep, 
 	c, static := *ts.server.Config, configs.NewStatic(s.BrokerConfig)
 	s.BrokerConfig = nil // it cannot change
 	c.Topics, c.Rules, c.Expected = nil, nil, map[string]uint64{}
-	if err := applyScenario(&c, s); err != nil {
+	if err := ApplyScenario(&c, s); err != nil {
 		return err
 	}
 	ts.mu.Lock()

@@ -1,0 +1,56 @@
+package optional
+
+import (
+	"cmp"
+	"context"
+	"net"
+
+	"github.com/fencepostmq/fencepost/internal/schema"
+	"github.com/fencepostmq/fencepost/internal/server"
+	"github.com/fencepostmq/fencepost/internal/server/listener"
+	"github.com/fencepostmq/fencepost/internal/web"
+	"github.com/fencepostmq/fencepost/kafkatest"
+)
+
+// A Registry is the server.Service of the schema registry. Tests that share a broker share its schemas, too, because clients remember the ids.
+type Registry struct {
+	On      bool
+	Address string // "" for a free port
+	Flags   schema.Flags
+}
+
+// RegistryOf returns what the options have set so far.
+func RegistryOf(c *server.Config) Registry {
+	r, _ := c.Registry.(Registry)
+	return r
+}
+
+// ChangeRegistry returns the option that makes a change.
+func ChangeRegistry(change func(*Registry)) kafkatest.Option {
+	return func(c *server.Config) error {
+		r := RegistryOf(c)
+		change(&r)
+		c.Registry = r
+		return nil
+	}
+}
+
+// Start loads the schemas, and serves the registry if it is needed.
+func (r Registry) Start(b server.Broker) (stop func(context.Context), err error) {
+	set, err := schema.Load(r.Flags, "")
+	if err != nil {
+		return nil, err
+	}
+	s, schemas := server.Of(b), schema.NewRegistry(set)
+	s.Schemas = schemas
+	if !r.On && !set.NeedsRegistry() {
+		return nil, nil
+	}
+	address := cmp.Or(r.Address, "127.0.0.1:0")
+	l, err := net.Listen("tcp", address)
+	if err != nil {
+		return nil, &listener.ListenError{Address: address, Registry: true, Err: err}
+	}
+	s.RegistryURL = "http://" + listener.ReachableAddr(l.Addr())
+	return serve(web.NewFor(schemas, passwordCheck(s.Config), s.Config.Log), l, s.Config.Log), nil
+}
