@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net/http"
 	"os"
 	"os/signal"
 	"slices"
@@ -112,6 +113,8 @@ func suggestion(err error, cmd *cobra.Command) string {
 		return "start fencepost in another terminal, or use --http with the address that it prints"
 	case errors.As(err, &apiErr) && slices.Contains([]string{"stop", "start", "crash", "leader"}, cmd.Name()):
 		return "fencepost brokers, to see the brokers and who leads what"
+	case errors.As(err, &apiErr) && cmd.Name() == "create" && apiErr.Status != http.StatusConflict:
+		return cmd.CommandPath() + " --help"
 	case errors.As(err, &apiErr) && cmd.HasParent() && cmd.Parent().Name() == "topics":
 		return "fencepost topics, to see the topics that the broker has"
 	case errors.As(err, &apiErr):

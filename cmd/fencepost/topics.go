@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -36,15 +37,18 @@ func newTopics() *cobra.Command {
 	return cmd
 }
 
-// forEachArg returns a command that sends one request for each argument, and stops at the first error.
+// forEachArg returns a command that sends one request for each argument, also after the broker has rejected one.
 func forEachArg(send func(ctx context.Context, arg string) ([]byte, error)) func(*cobra.Command, []string) error {
 	return func(cmd *cobra.Command, args []string) error {
+		var rejected []error
 		for _, arg := range args {
-			if _, err := send(cmd.Context(), arg); err != nil {
+			_, err := send(cmd.Context(), arg)
+			if _, isRejected := errors.AsType[*web.Error](err); err != nil && !isRejected {
 				return err
 			}
+			rejected = append(rejected, err)
 		}
-		return nil
+		return errors.Join(rejected...)
 	}
 }
 

@@ -15,8 +15,11 @@ func TestTopicsAndReset(t *testing.T) {
 	b.send(b.client(kgo.DisableIdempotentWrite()), "o-1", nil)
 	b.want("topics", 0, "audit  2 partitions, 0 records\norders  1 partition, 2 records\nprices  3 partitions, 0 records\n")
 
-	b.want("topics create orders:3", 2, `the topic "orders" exists already`)
+	b.want("topics create orders:3 later", 2, `the topic "orders" exists already`)
+	b.want("topics delete later", 0, "")
+	b.want("topics create orders", 2, "try: fencepost topics, to see")
 	b.want("topics create a:0", 2, "invalid number of partitions")
+	b.want("topics create a:0", 2, "try: fencepost topics create --help")
 	b.want("topics create a/b", 2, "Topic name is invalid")
 	b.want("topics create a:1:retention.ms=soon", 2, "retention.ms")
 	b.want("topics delete order", 2, `there is no topic "order"; did you mean "orders"?`)
