@@ -8,26 +8,9 @@ import (
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
 
-// fullAppRun is the number of applications that .ci/full sweeps.
-const fullAppRun = 300
-
-var appCeilings = []ceiling{
-	{correctFails, correctPrograms, 1, 0},
-	{correctUndecided, correctPrograms, 2, 0},
-	{wrongPasses, wrongPrograms, 4, 0},
-	{damagePasses, wrongPrograms, 2, 0},
-	{damageUnreported, wrongPrograms, 0, 0},
-	{noVerdict, programs, 0, 0},
-	{falseBreak, cells, 12, 0},
-	{falseKindBreak, cells, 0, 0},
-	{missedLoss, cells, 3, 0},
-	{missedRepeat, cells, 40, 0},
-	{undecided, cells, 20, 0},
-	{wrongAdvice, findings, 5, 0},
-	{noAdvice, findings, 2, 0},
-	{wrongProcess, findings, 3, 0},
-	{extraFinding, failingPrograms, 8, 0},
-	{wrongLabel, correctPrograms, 0, 0},
+var appSeeds = simulation{
+	name: "model_applications", title: "applications", inCI: 6, first: 2000001, seeds: 300,
+	maxWrongPasses: 4, maxCorrectFails: 1, never: []mistake{damageUnreported, noVerdict, falseKindBreak, wrongLabel},
 }
 
 // appAdvice has the beginning of each advice that a report may give, and whether following it corrects a mistake of the design. Any other is wrong.
@@ -80,7 +63,7 @@ func (d *appDesign) mistakeIn(f *result.Finding) mistake {
 
 func TestApplications(t *testing.T) {
 	tier.Need(t, tier.EndToEnd)
-	countMistakes(t, 6, fullAppRun, appCeilings, func(t *testing.T, seed uint64) (*swept, score) {
+	appSeeds.run(t, func(t *testing.T, seed uint64) (*swept, score) {
 		s := sweepApp(t, appDesignOf(seed))
 		return s, s.score()
 	})

@@ -13,32 +13,13 @@ import (
 
 func TestMain(m *testing.M) { simtest.Main(m) }
 
-// fullRun is the number of services that .ci/full sweeps.
-const fullRun = 1000
-
-var ceilings = []ceiling{
-	{correctFails, correctPrograms, 3, 0},
-	{correctUndecided, correctPrograms, 25, 1},
-	{wrongPasses, wrongPrograms, 25, 1},
-	{damagePasses, wrongPrograms, 5, 0},
-	{damageUnreported, wrongPrograms, 0, 0},
-	{noVerdict, programs, 16, 0},
-	{falseBreak, cells, 70, 0},
-	{falseKindBreak, cells, 12, 0},
-	{missedPollLoss, cells, 10, 2},
-	{missedOtherLoss, cells, 340, 4},
-	{missedRepeat, cells, 45, 10},
-	{missedAmount, cells, 12, 0},
-	{undecided, cells, 165, 4},
-	{wrongAdvice, findings, 22, 1},
-	{noAdvice, findings, 45, 3},
-	{extraFinding, failingPrograms, 70, 2},
-	{falseNote, programs, 0, 0},
-	{wrongLabel, correctPrograms, 3, 0},
+var serviceSeeds = simulation{
+	name: "services", title: "services", inCI: 16, first: 2000001, seeds: 1000,
+	maxWrongPasses: 25, maxCorrectFails: 3, never: []mistake{damageUnreported, falseNote},
 }
 
 func TestServices(t *testing.T) {
-	countMistakes(t, 16, fullRun, ceilings, func(t *testing.T, seed uint64) (*swept, score) {
+	serviceSeeds.run(t, func(t *testing.T, seed uint64) (*swept, score) {
 		d := designOf(seed)
 		s := sweepDesign(t, d, nil)
 		all := s.score()

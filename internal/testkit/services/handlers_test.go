@@ -194,36 +194,22 @@ func (d *design) allowsOnly(f flaw) bool {
 	return handlerFlaws[f](&flawed) && slices.Equal(flawed.flaws(), []flaw{f})
 }
 
-const (
-	rarePasses   mistake = "wrong programs that pass, with the flaw in a rare handler"
-	rarePrograms unit    = "programs with the flaw in a rare handler"
-)
+// rarePasses is wrongPasses for a flaw in a rare handler.
+const rarePasses mistake = "rare-passes"
 
-// handlerRun is the number of services with handlers that .ci/full sweeps.
-const handlerRun = 200
-
-var handlerCeilings = []ceiling{
-	{correctFails, correctPrograms, 1, 0},
-	{correctUndecided, correctPrograms, 8, 0},
-	{wrongPasses, wrongPrograms, 13, 1},
-	{rarePasses, rarePrograms, 8, 1},
-	{noVerdict, programs, 3, 0},
-	{falseBreak, cells, 20, 0},
-	{falseKindBreak, cells, 9, 0},
-	{extraFinding, failingPrograms, 22, 2},
+var handlerSeeds = simulation{
+	name: "handlers", title: "with handlers", inCI: 6, first: 5000001, seeds: 200,
+	maxWrongPasses: 13, maxCorrectFails: 1,
 }
 
 func TestHandlers(t *testing.T) {
 	var starts atomic.Int64
-	countMistakes(t, 6, handlerRun, handlerCeilings, func(t *testing.T, seed uint64) (*swept, score) {
+	handlerSeeds.run(t, func(t *testing.T, seed uint64) (*swept, score) {
 		d := handlersOf(seed)
 		s := sweepDesign(t, d, func(o *sweep.Options) {
 			o.Recorded = func(r *recording.Recording) { starts.Add(int64(len(r.Lives))) }
 		})
 		all := s.score()
-		if d.isRare() {
-			all.units[rarePrograms] = 1
-		}
 		if d.isRare() && s.Passed() {
 			all.add(rarePasses, string(d.Flaw))
 		}

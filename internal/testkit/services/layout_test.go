@@ -1,7 +1,6 @@
 package services
 
 import (
-	"fmt"
 	"math/rand/v2"
 	"slices"
 	"strconv"
@@ -162,52 +161,29 @@ func listSizes(r *rand.Rand, records int) []int {
 	return sizes
 }
 
-// in names a mistake or a unit among the services of one kind, such as a layout.
-func in[T mistake | unit, K ~string](kind K, name T) T { return T(fmt.Sprint(kind, ": ", name)) }
+// in names a mistake among the services of one kind, such as a layout.
+func in[K ~string](kind K, m mistake) mistake { return m + " with " + mistake(kind) }
 
 // scoreIn returns the score of a sweep, and also counts its verdict among the services of one kind.
 func scoreIn[K ~string](kind K, s *swept) score {
 	all := s.score()
-	for _, u := range []unit{correctPrograms, wrongPrograms} {
-		all.units[in(kind, u)] = all.units[u]
-	}
 	for _, m := range []mistake{correctFails, wrongPasses} {
-		for _, what := range all.found[m] {
+		for _, what := range all[m] {
 			all.add(in(kind, m), what)
 		}
 	}
 	return all
 }
 
-// layoutRun is the number of services with a layout that .ci/full sweeps.
-const layoutRun = 200
-
-var layoutCeilings = []ceiling{
-	{correctFails, correctPrograms, 2, 0},
-	{correctUndecided, correctPrograms, 7, 1},
-	{wrongPasses, wrongPrograms, 12, 2},
-	{damagePasses, wrongPrograms, 7, 1},
-	{noVerdict, programs, 3, 0},
-	{falseBreak, cells, 16, 0},
-	{falseKindBreak, cells, 2, 0},
-	{missedLoss, cells, 32, 4},
-	{missedRepeat, cells, 16, 2},
-	{missedAmount, cells, 6, 0},
-	{undecided, cells, 95, 4},
-	{wrongLabel, correctPrograms, 0, 0},
-	{in(itemLists, correctFails), in(itemLists, correctPrograms), 2, 0},
-	{in(itemLists, wrongPasses), in(itemLists, wrongPrograms), 6, 2},
-	{in(binaryOutputs, correctFails), in(binaryOutputs, correctPrograms), 0, 0},
-	{in(binaryOutputs, wrongPasses), in(binaryOutputs, wrongPrograms), 3, 0},
-	{in(idInHeader, correctFails), in(idInHeader, correctPrograms), 0, 0},
-	{in(idInHeader, wrongPasses), in(idInHeader, wrongPrograms), 5, 0},
-	{in(batchedOutputs, correctFails), in(batchedOutputs, correctPrograms), 0, 0},
-	{in(batchedOutputs, wrongPasses), in(batchedOutputs, wrongPrograms), 1, 0},
+var layoutSeeds = simulation{
+	name: "layouts", title: "lists, binary outputs, headers and batches", inCI: 16, first: 7000001, seeds: 200,
+	maxWrongPasses: 12, maxCorrectFails: 2,
+	never: []mistake{wrongLabel, in(binaryOutputs, correctFails), in(idInHeader, correctFails), in(batchedOutputs, correctFails)},
 }
 
 func TestLayouts(t *testing.T) {
 	tier.Need(t, tier.EndToEnd)
-	countMistakes(t, 16, layoutRun, layoutCeilings, func(t *testing.T, seed uint64) (*swept, score) {
+	layoutSeeds.run(t, func(t *testing.T, seed uint64) (*swept, score) {
 		d := layoutOf(seed)
 		s := sweepDesign(t, d, nil)
 		return s, scoreIn(d.Layout, s)

@@ -17,7 +17,7 @@ import (
 
 func TestStyles(t *testing.T) {
 	nonsense, digits := [2]int{}, map[int]bool{}
-	for seed := range uint64(fullRun) {
+	for seed := range uint64(serviceSeeds.seeds) {
 		s := styleOf(seed)
 		if s.Nonsense {
 			nonsense[seed%2]++
@@ -43,7 +43,7 @@ func TestStyles(t *testing.T) {
 			digits[1+int(math.Log10(float64(last)))] = true
 		}
 	}
-	if nonsense != [2]int{fullRun / 4, fullRun / 4} || len(digits) != 13 {
+	if nonsense != [2]int{serviceSeeds.seeds / 4, serviceSeeds.seeds / 4} || len(digits) != 13 {
 		t.Errorf("%v correct and wrong designs have nonsense names, and amounts have %d lengths", nonsense, len(digits))
 	}
 }

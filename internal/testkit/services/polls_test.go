@@ -79,25 +79,15 @@ func pollsOf(seed uint64) (*design, pollKind) {
 	}
 }
 
-// pollRun is the number of services of TestPolls that .ci/full sweeps.
-const pollRun = 48
-
-var pollCeilings = []ceiling{
-	{correctFails, correctPrograms, 0, 0},
-	{correctUndecided, correctPrograms, 1, 1},
-	{falseBreak, cells, 0, 0},
-	{wrongAdvice, findings, 1, 1},
-	{noAdvice, findings, 0, 0},
-	{extraFinding, failingPrograms, 6, 2},
-	{wrongLabel, correctPrograms, 0, 0},
-	{in(poolCommits, wrongPasses), in(poolCommits, wrongPrograms), 1, 1},
-	{in(pollRewinds, wrongPasses), in(pollRewinds, wrongPrograms), 0, 0},
-	{in(fetchErrors, wrongPasses), in(fetchErrors, wrongPrograms), 0, 0},
+var pollSeeds = simulation{
+	name: "polls", title: "several records at once", inCI: 12, first: 9100001, seeds: 48,
+	maxWrongPasses: 1, maxCorrectFails: 0,
+	never: []mistake{correctFails, falseBreak, noAdvice, wrongLabel, in(pollRewinds, wrongPasses), in(fetchErrors, wrongPasses)},
 }
 
 func TestPolls(t *testing.T) {
 	tier.Need(t, tier.EndToEnd)
-	countMistakes(t, 12, pollRun, pollCeilings, func(t *testing.T, seed uint64) (*swept, score) {
+	pollSeeds.run(t, func(t *testing.T, seed uint64) (*swept, score) {
 		d, kind := pollsOf(seed)
 		s := sweepDesign(t, d, nil)
 		return s, scoreIn(kind, s)

@@ -317,33 +317,21 @@ func readModelOf(seed uint64) *design {
 	}
 }
 
-const silentPasses mistake = "the same, and the result does not say that a loss may be hidden"
+// silentPasses is wrongPasses for a result that does not say that a loss may be hidden.
+const silentPasses mistake = "silent-passes"
 
-// readModelRun is the number of read models that .ci/full sweeps.
-const readModelRun = 200
-
-var readModelCeilings = []ceiling{
-	{correctFails, correctPrograms, 5, 1},
-	{correctUndecided, correctPrograms, 7, 1},
-	{wrongPasses, wrongPrograms, 15, 3},
-	{silentPasses, wrongPrograms, 5, 3},
-	{noVerdict, programs, 0, 0},
-	{falseBreak, cells, 22, 22},
-	{missedPollLoss, cells, 23, 4},
-	{missedOtherLoss, cells, 240, 40},
-	{wrongAdvice, findings, 12, 3},
-	{noAdvice, findings, 13, 3},
-	{extraFinding, failingPrograms, 28, 3},
-	{wrongLabel, correctPrograms, 0, 0},
+var readModelSeeds = simulation{
+	name: "read_models", title: "read models", inCI: 6, first: 6100001, seeds: 200,
+	maxWrongPasses: 15, maxCorrectFails: 5, never: []mistake{noVerdict, wrongLabel},
 }
 
 func TestReadModels(t *testing.T) {
 	tier.Need(t, tier.EndToEnd)
-	countMistakes(t, 6, readModelRun, readModelCeilings, func(t *testing.T, seed uint64) (*swept, score) {
+	readModelSeeds.run(t, func(t *testing.T, seed uint64) (*swept, score) {
 		s := sweepDesign(t, readModelOf(seed), nil)
 		all := s.score()
 		isAboutLoss := func(part string) bool { return strings.Contains(part, "a loss ") }
-		if all.found[wrongPasses] != nil && !slices.ContainsFunc(s.Untested, isAboutLoss) {
+		if all[wrongPasses] != nil && !slices.ContainsFunc(s.Untested, isAboutLoss) {
 			all.add(silentPasses, string(s.model.flaws()[0]))
 		}
 		return s, all

@@ -117,22 +117,14 @@ func retryDesignOf(seed uint64) *design {
 	}
 }
 
-// retryRun is the number of services with a retry topic that .ci/full sweeps.
-const retryRun = 200
-
-var retryCeilings = []ceiling{
-	{correctFails, correctPrograms, 0, 0},
-	{correctUndecided, correctPrograms, 2, 0},
-	{wrongPasses, wrongPrograms, 20, 1},
-	{falseBreak, cells, 2, 0},
-	{falseKindBreak, cells, 0, 0},
-	{wrongAdvice, findings, 2, 0},
-	{noAdvice, findings, 0, 0},
+var retrySeeds = simulation{
+	name: "retry_topics", title: "with a retry topic", inCI: 8, first: 3000001, seeds: 200,
+	maxWrongPasses: 20, maxCorrectFails: 0, never: []mistake{correctFails, falseKindBreak, noAdvice},
 }
 
 // TestRetryTopics has seeds of its own, so that those of TestServices keep their designs. It runs the cells that show the topic, and the one that follows.
 func TestRetryTopics(t *testing.T) {
-	countMistakes(t, 8, retryRun, retryCeilings, func(t *testing.T, seed uint64) (*swept, score) {
+	retrySeeds.run(t, func(t *testing.T, seed uint64) (*swept, score) {
 		s := sweepDesign(t, retryDesignOf(seed), only("503", "retry-*"))
 		return s, s.score()
 	})

@@ -28,6 +28,7 @@ type service struct {
 	buffer     []*kgo.Record
 	bufferedAt time.Time
 	workers    int
+	spawned    int // workers so far
 	workerDone signal
 	stopping   bool
 	isBroken   bool // see StaysBroken
@@ -199,7 +200,10 @@ func (s *service) handle(records []*kgo.Record) {
 		case s.Works == inPool:
 			s.awaitWorkers(poolSize - 1)
 			s.workers++
+			s.spawned++
+			stagger := time.Duration(s.spawned) * time.Microsecond // workers that are due at the same instant would run in any order
 			s.spawn(func() {
+				s.sleep(stagger)
 				s.work(r)
 				s.workers--
 				s.workerDone.notify()

@@ -1,0 +1,149 @@
+package services
+
+import (
+	"errors"
+	"flag"
+	"fmt"
+	"io/fs"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/fencepostmq/fencepost/internal/lists"
+	"github.com/fencepostmq/fencepost/internal/testkit/simtest"
+)
+
+// This file sweeps the seeds of a model, and compares each with its saved result.
+
+var (
+	update     = flag.Bool("update", false, "save the result of each seed that runs, and print what got better and what got worse")
+	runsOfSeed = flag.Int("runs", 1, "sweep each seed so often, to find the results that vary")
+)
+
+// replays is how often a seed is swept again after a difference. Goroutines that are due at the same instant run in any order,
+// and a rare order may not have its mark yet. So a difference counts if no run has the saved value.
+const replays = 2
+
+// A simulation is a model with its seeds.
+type simulation struct {
+	name, title string // of its file and its step in .ci/full, and of its row in ../README.md
+	inCI        int    // .ci/run sweeps so many seeds, from 1
+	first       uint64 // of the seeds of .ci/full
+	seeds       int
+
+	maxWrongPasses, maxCorrectFails int       // among those seeds
+	never                           []mistake // for any seed, also with -update
+}
+
+// A sweeper sweeps the program of a seed.
+type sweeper func(*testing.T, uint64) (*swept, score)
+
+func (m simulation) file() string { return "testdata/" + m.name + ".txt" }
+
+func (m simulation) read(t *testing.T) *savedResults {
+	data, err := os.ReadFile(m.file())
+	if err != nil && !(*update && errors.Is(err, fs.ErrNotExist)) {
+		t.Fatal(err)
+	}
+	saved, err := parseSaved(string(data))
+	if err != nil {
+		t.Fatalf("%s: %v", m.file(), err)
+	}
+	return saved
+}
+
+func (m simulation) run(t *testing.T, sweep sweeper) {
+	saved := m.read(t)
+	var mu sync.Mutex
+	results := map[uint64]facts{}
+	simtest.Each(t, simtest.Count(m.inCI), func(t *testing.T, seed uint64) bool {
+		got := m.sweepSeed(t, seed, saved.seeds[seed], sweep)
+		mu.Lock()
+		defer mu.Unlock()
+		results[seed] = got
+		return true
+	})
+	if *update {
+		m.save(t, saved, results)
+	}
+}
+
+// sweepSeed returns the facts of all runs of a seed. saved is nil if the seed has no saved result.
+func (m simulation) sweepSeed(t *testing.T, seed uint64, saved facts, sweep sweeper) facts {
+	got := m.sweepOnce(t, seed, sweep)
+	for range *runsOfSeed - 1 {
+		got = merged(got, m.sweepOnce(t, seed, sweep))
+	}
+	if saved == nil {
+		t.Logf("seed %d has no saved result, so only the limits of zero apply", seed)
+		return got
+	}
+	for n := 0; n < replays && len(changesOf(saved, got)) > 0; n++ {
+		got = merged(got, m.sweepOnce(t, seed, sweep))
+	}
+	if *update {
+		return got
+	}
+	for _, c := range changesOf(saved, got) {
+		t.Errorf("seed %d: %s (%s); to see it, or with -update to accept it: %s -v", seed, c, c.direction(), simtest.Command(t, seed))
+	}
+	for _, c := range newlyVarying(saved, got) {
+		t.Logf("seed %d varies, and -update marks that: %s", seed, c)
+	}
+	return got
+}
+
+func (m simulation) sweepOnce(t *testing.T, seed uint64, sweep sweeper) facts {
+	s, score := sweep(t, seed)
+	if simtest.OneSeed() {
+		t.Log(s)
+	}
+	for found, what := range score {
+		t.Logf("seed %d: %s: %s: %q %s", seed, found, what, s.model.flaws(), s.model)
+	}
+	got := factsOf(s, score)
+	for _, never := range m.never {
+		if subject := got.mayHave(never); subject != "" {
+			t.Errorf("seed %d: %s is %s, and no seed may have the mistake %s: %s -v", seed, subject, got[subject][0], never, simtest.Command(t, seed))
+		}
+	}
+	return got
+}
+
+// newlyVarying returns the subjects that have had both a saved value and another.
+func newlyVarying(saved, runs facts) (all []change) {
+	for _, subject := range subjectsOf(saved, runs) {
+		was, now := saved.of(subject), runs.of(subject)
+		isNew := func(value string) bool { return !slices.Contains(was, value) }
+		if slices.ContainsFunc(now, isNew) && !lists.Every(now, isNew) {
+			all = append(all, change{subject, was, now})
+		}
+	}
+	return all
+}
+
+// save prints to standard output, so that the changes show without -v.
+func (m simulation) save(t *testing.T, saved *savedResults, results map[uint64]facts) {
+	var lines []string
+	for seed, got := range results {
+		old := saved.seeds[seed]
+		if old == nil {
+			saved.seeds[seed] = got
+			continue
+		}
+		for _, c := range changesOf(old, got) {
+			lines = append(lines, fmt.Sprintf("%s: seed %d: %s\n", c.direction(), seed, c))
+		}
+		for _, c := range newlyVarying(old, got) {
+			lines = append(lines, fmt.Sprintf("varies: seed %d: %s\n", seed, c))
+		}
+		saved.seeds[seed] = updated(old, got)
+	}
+	slices.Sort(lines)
+	fmt.Printf("%s%s: %d seeds are saved, with %d changes\n", strings.Join(lines, ""), m.file(), len(results), len(lines))
+	if err := os.WriteFile(m.file(), []byte(saved.String()), 0o644); err != nil {
+		t.Fatal(err)
+	}
+}
