@@ -40,7 +40,7 @@ var (
 	earlier = flag.String("earlier", "", "the binary of an earlier release")
 	server  = flag.String("shop", "", "the URL of a PostgreSQL server")
 	spring  = flag.Bool("spring", false, "measure only the Spring Boot application; it needs -shop")
-	boot    = flag.Bool("boot", false, "measure only the Spring Boot jar that examples/install billing-spring builds; it needs -shop and -earlier")
+	boot    = flag.Bool("boot", false, "measure only the Spring Boot jar that examples/install billing-spring builds; it needs -shop")
 	quick   = flag.Bool("quick", false, "measure only quick sweeps of the shop and of its worker; it needs -shop and -earlier")
 )
 
@@ -52,9 +52,11 @@ func main() {
 }
 
 func run() error {
-	comparesBuilds, lacksFlag := *quick || *boot, *server == "" || *earlier == ""
-	if comparesBuilds && lacksFlag {
-		return errors.New("-quick and -boot need -shop and -earlier")
+	if (*quick || *boot) && *server == "" {
+		return errors.New("-quick and -boot need -shop")
+	}
+	if *quick && *earlier == "" {
+		return errors.New("-quick needs -earlier")
 	}
 	dir, err := os.MkdirTemp("", "fencepost-bench-")
 	if err != nil {
