@@ -13,7 +13,7 @@ var knownBugs = strings.Fields(`
 	does-not-flush does-not-wait drops-batch drops-later drops-next drops-overflow drops-poll drops-rejected exits exits-if-incomplete
 	exits-if-rejected express-always-succeeds filters-and-commits-first forgets forgets-at-start forgets-audit forgets-late gives-up
 	gives-up-late holds-commit ignores-body ignores-error ignores-errors in-memory keeps keeps-claims keeps-revoked key-after key-before
-	key-in-memory latest lists-its-loads logs-errors logs-to-topic marks-first new-id-and-offsets-first new-key new-transactional-id no-group
+	key-in-memory latest lists-its-loads logs-errors logs-to-topic marks-first new-id-and-offsets-first new-key new-transactional-id no-flush no-group
 	no-idempotence no-inbox no-key no-leader no-outbox no-rewind no-shutdown-hook no-topic none-but-slow not-idempotent offsets-outside one-port
 	only-bad only-counts only-when-full output-outside overwrites pays-in-parts pool reads reads-aborted reads-by-id reads-on rejects-retries
 	repeats repeats-all repeats-transaction resends retries-bad-record retries-commit retries-from-memory retries-later retries-without-amount

@@ -40,7 +40,9 @@ func main() {
 		log.Fatalf("unknown design %q", args[0])
 	}
 	dir, bug = args[1], args[2]
-	check(checkBugs(bug))
+	if args[0] != "tell" { // which has arguments of its own
+		check(checkBugs(bug))
+	}
 	design()
 }
 

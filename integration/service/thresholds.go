@@ -177,11 +177,11 @@ func storePrice(p struct{ Item, Cents int64 }) error {
 
 // storeNote removes zero bytes, so the copy of a record overwrites its row.
 func storeNote(n struct {
-	Item  int64
-	Event string
+	Item int64
+	Note string
 }) error {
 	if n.Item == 0 {
 		return errIncomplete
 	}
-	return statement{"INSERT INTO notes VALUES ($1, $2) ON CONFLICT (item) DO UPDATE SET note = excluded.note", n.Item, strings.ReplaceAll(n.Event, "\x00", "")}.run()
+	return statement{"INSERT INTO notes VALUES ($1, $2) ON CONFLICT (item) DO UPDATE SET note = excluded.note", n.Item, strings.ReplaceAll(n.Note, "\x00", "")}.run()
 }

@@ -10,7 +10,7 @@ import (
 func init() { designs["unsent"] = unsent }
 
 // unsent is a program that ends with exit code 0, although its record never leaves the client. With the bug "no-topic" it does
-// not ask the broker to create its topic, and ignores the error. Otherwise it exits without a flush.
+// not ask the broker to create its topic, and ignores the error. With "no-flush" it exits without a flush.
 func unsent() {
 	if bug == "no-topic" {
 		options := []kgo.Opt{kgo.SeedBrokers(os.Getenv("KAFKA_BOOTSTRAP_SERVERS")), kgo.DefaultProduceTopic("invoices")}
@@ -20,4 +20,7 @@ func unsent() {
 	client := newClient(producerOptions(), kgo.ManualFlushing())
 	check(client.Ping(ctx))
 	client.Produce(ctx, invoice("o-01"), nil)
+	if bug != "no-flush" {
+		check(client.Flush(ctx))
+	}
 }

@@ -89,7 +89,7 @@ func TestDependencyCopyIsNotRejected(t *testing.T) {
 		t.Run(design, func(t *testing.T) {
 			tier.Need(t, tier.EndToEnd)
 			t.Parallel()
-			input := twelveRecords(t, `{"event": "e-%[1]d", "item": 70%02[1]d, "cents": 4%02[1]d5}`)
+			input := twelveRecords(t, `{"note": "n-%[1]d", "item": 70%02[1]d, "cents": 4%02[1]d5}`)
 			r := sweepCommand(t, nil, []string{input, withTables(t, "thresholds.sql"), "--only=unstorable"}, service(t, design, ""))
 			if wantWholePass(t, r); !strings.Contains(fmt.Sprint(r.NotTried), why) {
 				t.Errorf("not tried lacks %q: %v", why, r.NotTried)

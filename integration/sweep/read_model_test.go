@@ -3,6 +3,7 @@
 package sweep_test
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -53,8 +54,8 @@ func TestReadModel(t *testing.T) {
 		r := sweepCommand(t, nil, slices.Concat(flags, []string{"--only", "offset_commit/after/kill"}), service(t, "read-model", "none-but-slow"))
 		wantPass(t, r, nil)
 	})
-	for bug, broken := range map[string]int{"commits-first": 1, "none": 0} {
-		t.Run("a worker with the bug "+bug, func(t *testing.T) {
+	for bug, broken := range map[string]int{"commits-first": 1, "": 0} {
+		t.Run("a worker with the bug "+cmp.Or(bug, "none"), func(t *testing.T) {
 			t.Parallel()
 			program := service(t, "read-model", bug)[1]
 			r := sweepCommand(t, nil, []string{
