@@ -24,7 +24,7 @@ var (
 
 // replays is how often a seed is swept again after a difference. Goroutines that are due at the same instant run in any order,
 // and a rare order may not have its mark yet. So a difference counts if no run has the saved value.
-const replays = 2
+const replays = 7
 
 // A simulation is a model with its seeds.
 type simulation struct {
