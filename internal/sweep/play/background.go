@@ -103,7 +103,9 @@ func (p *Player) awaitPolls() {
 	if isWatched {
 		before = p.lookNow()
 	}
+	p.awaitsPolls = true
 	p.AwaitFor(limit, func(*stage.Snapshot) bool { return false })
+	p.awaitsPolls = false
 	if isWatched && baseline.CountOutputs(p.lookNow()) > baseline.CountOutputs(before) {
 		p.Stage.Fail(ErrWritesEarly)
 	}

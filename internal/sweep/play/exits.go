@@ -24,7 +24,7 @@ func (p *Player) exitOf(in *stage.Instance) pace.Exit {
 	s, v := p.Stage, p.Stage.Snapshot()
 	e := pace.Exit{
 		Goal: p.script.Goal, ByItself: in.State() == lifecycle.Exited, Code: in.ExitCode(), IsStarting: p.IsStarting, ReadsInput: p.readsInput(in),
-		Service: p.Spec.Service, Connected: v.Connected, Provoked: v.Fired > 0, Restarts: p.Rec.Restarts,
+		Service: p.Spec.Service, Connected: v.Connected, Provoked: v.Fired > 0, Restarts: p.Rec.Restarts, IsWatched: p.awaitsPolls,
 		AtEnd: s.Input.FedAll() && (v.Settled || v.Fetched && len(v.Groups) == 0),
 	}
 	e.CannotStart = e.Code == process.ExitNotFound || e.Code == process.ExitNotExecutable

@@ -74,7 +74,7 @@ func (p *Player) supervise() bool {
 	return true
 }
 
-// Wake starts a service again that has exited because it was idle. A script calls it when it adds a record after the end of the input.
+// Wake starts a service again that has exited because it was idle. A script calls it when the service has work again.
 func (p *Player) Wake() {
 	if reader := p.Stage.Reader; reader.State() == lifecycle.Finished {
 		p.Restart(reader)

@@ -122,6 +122,7 @@ func (p *Player) beginSurvey() {
 		s.RaiseSequences() // the program may have created its tables
 		p.learnPolls(p.Spec.Input.Len() > 0 && s.Input.Fed() == 0)
 		p.lookBeforeInput()
+		p.Wake()
 	})
 }
 

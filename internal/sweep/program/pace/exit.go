@@ -21,6 +21,7 @@ type Exit struct {
 	Connected  bool
 	Provoked   bool // a fault has happened
 	AtEnd      bool // it has handled all its input
+	IsWatched  bool // the run looks at what the program does before it gets input
 	Restarts   int
 	Exits      int // by the process itself, with this one; 0 unless it may have met a bad record
 }
@@ -59,6 +60,8 @@ func AfterExit(e Exit) Reaction {
 	case e.ReadsInput && alone && (e.Code == 0 && !e.Service || !e.Provoked && (e.Code != 0 || !e.Connected)):
 		return EndExited
 	case e.ReadsInput && e.Code == 0 && e.AtEnd && (e.Restarts > 0 || alone):
+		return Rest
+	case e.ReadsInput && e.Code == 0 && e.IsWatched: // a restart brings the input, whose work would look like that of a background
 		return Rest
 	case e.Goal == PastBadRecord && e.Exits >= maxExitsAtBadRecord:
 		return EndStuck

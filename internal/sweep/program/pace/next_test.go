@@ -200,6 +200,9 @@ func TestAfterExit(t *testing.T) {
 		"an error after the user's rule": {Exit{Goal: AnyOutputs, ReadsInput: true, ByItself: true, Code: 1, Service: true, Connected: true, Provoked: true}, StartAgain},
 		"a service that never connects":  {Exit{Goal: AnyOutputs, ReadsInput: true, ByItself: true, Service: true}, EndExited},
 		"a service that exits when idle": {Exit{Goal: AnyOutputs, ReadsInput: true, ByItself: true, Service: true, Connected: true, AtEnd: true}, Rest},
+		"the same before its input":      {Exit{Goal: AnyOutputs, ReadsInput: true, ByItself: true, Service: true, Connected: true, IsWatched: true}, Rest},
+		"the same amid its input":        {Exit{Goal: AnyOutputs, ReadsInput: true, ByItself: true, Service: true, Connected: true}, StartAgain},
+		"an end before the input":        {Exit{Goal: AnyOutputs, ReadsInput: true, ByItself: true, Connected: true, IsWatched: true}, EndExited},
 	} {
 		if got := AfterExit(c.exit); got != c.want {
 			t.Errorf("%s: got reaction %d, want %d", name, got, c.want)
