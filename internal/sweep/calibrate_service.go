@@ -157,6 +157,7 @@ func (runs *singles) addTo(base *baseline.Baseline, usual *recording.Recording) 
 			base.Profile.Calls[i].Points, base.Profile.Calls[i].Record = calls.Points, calls.Record
 		}
 	}
+	base.Profile.GetsInputAtOnce = runs.probe != nil && runs.probe.Restarts > 0
 	for _, r := range []*recording.Recording{runs.probe, runs.stepwise} {
 		if r != nil {
 			base.UsualLog.Add(r.Log)

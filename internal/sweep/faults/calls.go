@@ -1,7 +1,6 @@
 package faults
 
 import (
-	"cmp"
 	"slices"
 
 	"github.com/fencepostmq/fencepost/internal/cell"
@@ -31,13 +30,22 @@ var cutFault = &Fault{
 		for _, c := range profile.Calls {
 			isCalled := slices.ContainsFunc(profile.Kinds, func(k trial.Kind) bool { return trial.PointsAt(k.Steps, c.Dependency) != nil })
 			if len(c.Points) == 0 && !isCalled && !dependency.HidesCalls(c.Obstacle) {
-				why := cmp.Or(c.Obstacle, "the records that were fed alone have caused no call to it")
-				none = append(none, trial.Untried{What: "faults at " + c.Dependency, Why: why})
+				none = append(none, trial.Untried{What: "faults at " + c.Dependency, Why: whyNoCall(profile, c)})
 			}
 		}
 		before, after := profile.AtCalls(cell.Before, string(cut), trial.Action(cut), trial.AnyCall), profile.AtCalls(cell.After, string(cut), trial.Action(cut), trial.AnyCall)
 		return slices.Concat(before, after, streamCells(profile)), none
 	},
+}
+
+func whyNoCall(profile *trial.Profile, c trial.Calls) string {
+	if c.Obstacle != "" {
+		return c.Obstacle
+	}
+	if profile.GetsInputAtOnce {
+		return trial.NotAlone
+	}
+	return "the records that were fed alone have caused no call to it"
 }
 
 var unavailableFault = &Fault{

@@ -39,6 +39,9 @@ type Profile struct {
 	Overwritten []string   // the sinks whose rows later records replace or delete, and that snapshots judge
 	Overwrite   *Overwrite // or nil
 
+	// GetsInputAtOnce says that the program has exited in the run that feeds records one at a time, and has got the rest at its restart.
+	GetsInputAtOnce bool
+
 	HasJSONInput bool // each input topic has JSON objects
 
 	HasWords  bool // some output is traced to the input by its words
@@ -109,6 +112,7 @@ const (
 	NoInput  = "there is no --input"
 	NoMember = "it is no member of a group"
 	NoWords  = "no output has a word of the input"
+	NotAlone = "the program exited while the sweep fed it one record at a time; let it wait longer for a record"
 )
 
 // ShowsLostRecords reports whether a run with one more record can prove the loss of another, by words or by snapshots.
@@ -206,11 +210,14 @@ func (pr *Profile) PointsOf(c cell.Cell) ([]dependency.Point, int) {
 
 // WhyNoHold says why the sweep has no write to hold.
 func (pr *Profile) WhyNoHold(what string) []Untried {
-	if slices.ContainsFunc(pr.Calls, func(c Calls) bool { return c.Dependency != spec.RegistryVariable }) {
-		// For example, the program writes only when a window closes.
-		return NotTried(what, "no single record has caused a write to a dependency", "")
+	if !slices.ContainsFunc(pr.Calls, func(c Calls) bool { return c.Dependency != spec.RegistryVariable }) {
+		return NotTried(what, "the sweep cannot hold writes that go through no proxy", "--dependency")
 	}
-	return NotTried(what, "the sweep cannot hold writes that go through no proxy", "--dependency")
+	if pr.GetsInputAtOnce {
+		return NotTried(what, NotAlone, "")
+	}
+	// For example, the program writes only when a window closes.
+	return NotTried(what, "no single record has caused a write to a dependency", "")
 }
 
 // HiddenCalls names the dependencies with calls that the proxy cannot read, also if other calls have cells.
