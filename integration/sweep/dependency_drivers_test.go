@@ -149,7 +149,7 @@ func springDriver(t *testing.T, jdbc string, calls ...string) driver {
 		"--", "java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Djava.io.tmpdir={dir}", "-cp", built + "/jars/*:" + built + "/classes",
 		"billing.Accounts", "--spring.kafka.bootstrap-servers={brokers}", "--spring.kafka.consumer.auto-offset-reset=earliest",
 	}
-	return driver{command: command, jdbc: jdbc, wrong: "--wrong=true", calls: calls, seesMark: "from inbox s1_0 where s1_0.... (1 row)"}
+	return driver{command: command, jdbc: jdbc, wrong: "--wrong=true", calls: calls, seesMark: "from inbox s1_0 where... (1 row)"}
 }
 
 func mysql2(t *testing.T) driver {
