@@ -8,10 +8,22 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-func init() { designs["exits-when-idle"] = exitWhenIdle }
+func init() {
+	designs["exits-when-idle"] = func() { exitWhenIdle(bookOrder) }
+	designs["latest-exits-when-idle"] = func() { exitWhenIdle(sqlLatest) }
+	designs["exits-before-a-fetch"] = func() { check(newClient(producerOptions()).Ping(ctx)) }
+}
 
-// exitWhenIdle books each order in the tables of schema.sql, and exits after an empty poll. With the bug "no-inbox", it books a copy again.
-func exitWhenIdle() {
+// bookOrder books an order in the tables of schema.sql. With the bug "no-inbox", it books a copy again.
+func bookOrder(_ *kgo.Client, o order) error {
+	if bug == "no-inbox" {
+		return addRow(o).run()
+	}
+	return once(o, addRow(o))
+}
+
+// exitWhenIdle is handleOrders for a service that exits after an empty poll.
+func exitWhenIdle(handle func(*kgo.Client, order) error) {
 	database = open("DATABASE_URL")
 	assigned := make(chan struct{})
 	markAssigned := sync.OnceFunc(func() { close(assigned) })
@@ -25,11 +37,7 @@ func exitWhenIdle() {
 			return
 		}
 		for _, r := range records {
-			if o := orderOf(r); bug == "no-inbox" {
-				check(addRow(o).run())
-			} else {
-				check(once(o, addRow(o)))
-			}
+			check(handle(client, orderOf(r)))
 			check(client.CommitRecords(ctx, r))
 		}
 	}

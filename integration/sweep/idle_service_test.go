@@ -4,10 +4,12 @@ package sweep_test
 
 import (
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
+	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
 
@@ -24,9 +26,33 @@ func TestDependencyExitsWhenIdle(t *testing.T) {
 			if len(r.Cells) != 1 || r.Cells[0].Outcome != want || r.Cells[0].Breaks {
 				t.Errorf("got %+v, want one cell that is %s and passes", r.Cells, want)
 			}
-			if !slices.ContainsFunc(r.NotTried, func(u trial.Untried) bool { return u.Why == trial.NotAlone }) {
-				t.Errorf("not tried: %+v, want the program's exit as a reason", r.NotTried)
+			left := trial.Untried{What: "a slow write that a commit overtakes, some faults at DATABASE_URL, a write that fails in a full poll", Why: trial.NotAlone}
+			if !slices.Contains(r.NotTried, left) {
+				t.Errorf("not tried: %+v, want %+v", r.NotTried, left)
 			}
 		})
+	}
+}
+
+// TestDependencyOverwritesAndExits has a service that writes each record at once, but whose exit leaves the sweep without snapshots.
+func TestDependencyOverwritesAndExits(t *testing.T) {
+	tier.Need(t, tier.Full)
+	command := service(t, "latest-exits-when-idle", "")
+	t.Parallel()
+	flags := []string{"--service", "--input=orders=" + ordersFile(t), "--dependency=DATABASE_URL=" + newBilling(t, postgres.Get(t)), "--only=offset_commit/after/kill/first"}
+	r := sweepCommand(t, nil, flags, command)
+	if want := `a later record may hide a loss in table "latest" (` + trial.NotAlone + ")"; !r.Passed() || !slices.Contains(r.Untested, want) {
+		t.Errorf("%d cells break, and untested is %q; want a pass with %q", r.Broken, r.Untested, want)
+	}
+}
+
+func TestServiceExitsBeforeFetch(t *testing.T) {
+	tier.Need(t, tier.Full)
+	args := append([]string{"sweep", "--service", "--input=orders=" + ordersFile(t)}, service(t, "exits-before-a-fetch", "")...)
+	t.Parallel()
+	p := commandtest.Start(t, nil, "", commandtest.Path(t), args...)
+	const want = "with code 0 before it read its input"
+	if code := p.Wait(t); code != 2 || !strings.Contains(p.Stderr.String(), want) {
+		t.Errorf("exit code %d, want 2 and an error with %q", code, want)
 	}
 }

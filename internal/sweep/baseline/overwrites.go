@@ -124,7 +124,7 @@ func (b *Baseline) UseSnapshots(snapshots *compare.Snapshots, r, usual *recordin
 	if snapshots.Has(b.Spec.Input.Len()) { // there is a snapshot after the last record
 		b.setStepwise(snapshots, r)
 	} else {
-		b.markWatchedUnseen()
+		b.markWatchedUnseen(r)
 	}
 	b.findLastBatch(snapshots, recording.ProgressOf(usual))
 	if b.Profile.Overwritten == nil {
@@ -137,11 +137,15 @@ func (b *Baseline) UseSnapshots(snapshots *compare.Snapshots, r, usual *recordin
 	}
 }
 
-// markWatchedUnseen notes that no snapshot can show an overwritten loss in the watched sinks.
-func (b *Baseline) markWatchedUnseen() {
+// markWatchedUnseen notes that no snapshot can show an overwritten loss in the watched sinks. r is the run that should have taken them.
+func (b *Baseline) markWatchedUnseen(r *recording.Recording) {
+	why := "the program did not write it for records that came one by one; let it write sooner"
+	if r.Restarts > 0 { // which has brought the rest of the input
+		why = trial.NotAlone
+	}
 	for _, sink := range b.watched {
 		if !b.Reference.OnlyGrows(sink) {
-			b.Unseen = append(b.Unseen, UnseenSink{sink, "the program did not write it for records that came one by one; let it write sooner"})
+			b.Unseen = append(b.Unseen, UnseenSink{sink, why})
 		}
 	}
 }

@@ -29,8 +29,13 @@ var cutFault = &Fault{
 		var none []trial.Untried
 		for _, c := range profile.Calls {
 			isCalled := slices.ContainsFunc(profile.Kinds, func(k trial.Kind) bool { return trial.PointsAt(k.Steps, c.Dependency) != nil })
-			if len(c.Points) == 0 && !isCalled && !dependency.HidesCalls(c.Obstacle) {
+			if len(c.Points) > 0 || dependency.HidesCalls(c.Obstacle) {
+				continue
+			}
+			if !isCalled {
 				none = append(none, trial.Untried{What: "faults at " + c.Dependency, Why: whyNoCall(profile, c)})
+			} else if profile.GetsInputAtOnce { // a kind gets only some faults, and no pause, for example
+				none = append(none, trial.Untried{What: "some faults at " + c.Dependency, Why: trial.NotAlone})
 			}
 		}
 		before, after := profile.AtCalls(cell.Before, string(cut), trial.Action(cut), trial.AnyCall), profile.AtCalls(cell.After, string(cut), trial.Action(cut), trial.AnyCall)

@@ -83,6 +83,10 @@ func (p *Player) notReady(v *stage.Snapshot, waited time.Duration) error {
 	if err := p.broker.UpstreamError(); err != nil {
 		return err
 	}
+	if exits := p.exits[s.Reader]; exits > 0 && p.Rec.Restarts > 0 && p.Rec.ExitCode == 0 { // waited is only the age of the last process
+		return s.Commands.Errorf("the program has exited %s with code 0 before it read its input; let it wait longer for a record, and check that it subscribes to the topic of --input%s; %s",
+			text.Plural(exits, "time"), topicHint(&v.State), phrase.See("it-does-not-read-its-input"))
+	}
 	if !v.Connected {
 		p.meter.sample(s)
 		s.CheckBypass(p.meter.otherServers())
