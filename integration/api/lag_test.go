@@ -20,8 +20,17 @@ type lagReader struct {
 }
 
 func newLagReader(t *testing.T, b *fencepost.Broker, options ...kgo.Opt) *lagReader {
-	options = append(options, kgo.ConsumeTopics("orders"), kgo.RecordPartitioner(kgo.ManualPartitioner()))
+	options = append(options, kgo.RecordPartitioner(kgo.ManualPartitioner()))
 	return &lagReader{t, newClient(t, b, options...)}
+}
+
+// startWithAllPartitions makes the first Fetch name every partition. It needs the clock of testing/synctest.
+// franz-go enables its partitions one by one, and a partition that misses a Fetch without records is late by FetchMaxWait.
+func (r *lagReader) startWithAllPartitions() {
+	r.client.PauseFetchTopics("orders")
+	r.client.AddConsumeTopics("orders")
+	time.Sleep(time.Second) // this clock moves only while all goroutines are blocked, so the client then has its offsets
+	r.client.ResumeFetchTopics("orders")
 }
 
 func (r *lagReader) write(partitions ...int32) {
@@ -66,6 +75,7 @@ func TestLag(t *testing.T) {
 					b := fencepost.RunT(t, brokerOptions...)
 					r := newLagReader(t, b, append(options, kgo.Dialer(b.Dial), kgo.FetchMaxWait(5*time.Second))...)
 					defer r.client.Close()
+					r.startWithAllPartitions()
 					test(t, b, r)
 				})
 			})
@@ -129,7 +139,7 @@ func TestLag(t *testing.T) {
 func TestLagInFrontOfCluster(t *testing.T) {
 	cluster := fencepost.RunT(t, fencepost.Topic("orders", 2))
 	gateway := fencepost.RunT(t, fencepost.Upstream(cluster.Bootstrap()), fencepost.Fault("lag 1h before fetch partition=0 name=slow"))
-	r := newLagReader(t, gateway)
+	r := newLagReader(t, gateway, kgo.ConsumeTopics("orders"))
 	r.write(0, 1)
 	r.want("1@0")
 	r.write(0, 1)
