@@ -50,12 +50,13 @@ type results struct {
 
 	logs                    map[testID][]string // of the tests that have not ended
 	parents                 map[testID]bool     // tests with subtests
+	reported                map[testID]bool     // tests that have printed PASS or SKIP, and whose last event has not come
 	passed, failed, skipped int
 	problems                []error
 }
 
 func check(events io.Reader, out io.Writer, expectedSkips string, verbose bool) error {
-	r := results{out: out, verbose: verbose, logs: map[testID][]string{}, parents: map[testID]bool{}}
+	r := results{out: out, verbose: verbose, logs: map[testID][]string{}, parents: map[testID]bool{}, reported: map[testID]bool{}}
 	for line := range strings.SplitSeq(expectedSkips, "\n") {
 		if line == "" || strings.HasPrefix(line, "#") {
 			continue
@@ -96,9 +97,7 @@ func (r *results) add(e event) {
 			r.parents[testID{e.Package, name}] = true
 		}
 	case "output":
-		if !progress.MatchString(e.Output) {
-			r.logs[e.testID] = append(r.logs[e.testID], e.Output)
-		}
+		r.addOutput(e)
 	case "pass":
 		if !r.parents[e.testID] { // a parent also passes if all its subtests are skipped
 			r.passed++
@@ -114,6 +113,20 @@ func (r *results) add(e event) {
 		r.end(e.testID, false)
 	}
 }
+
+func (r *results) addOutput(e event) {
+	switch {
+	case resultLine.MatchString(e.Output):
+		r.reported[e.testID] = true
+	case progress.MatchString(e.Output):
+	case r.reported[e.testID]: // go test -json gives the crash of a parallel test to the test that has printed last
+		r.addOfPackage(e)
+	default:
+		r.logs[e.testID] = append(r.logs[e.testID], e.Output)
+	}
+}
+
+var resultLine = regexp.MustCompile(`^ *--- (PASS|SKIP)`)
 
 // repeatedLines is how much of a test's log stands again at the end of the output, which is all that some CI services show.
 const repeatedLines = 20
@@ -150,6 +163,7 @@ func (r *results) end(id testID, printsLog bool) {
 		fmt.Fprintf(r.out, "=== %s\n%s", id.Test, strings.Join(r.logs[id], ""))
 	}
 	delete(r.logs, id)
+	delete(r.reported, id)
 }
 
 func (r *results) checkSkip(id testID) {

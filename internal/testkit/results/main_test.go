@@ -33,3 +33,16 @@ func TestCheck(t *testing.T) {
 		})
 	}
 }
+
+func TestCrashAfterPass(t *testing.T) {
+	const events = `{"Action":"output","Package":"p","Test":"TestA","Output":"a log of TestA\n"}
+{"Action":"output","Package":"p","Test":"TestA","Output":"--- PASS: TestA (0.84s)\n"}
+{"Action":"output","Package":"p","Test":"TestA","Output":"SIGSEGV: segmentation violation\n"}
+{"Action":"pass","Package":"p","Test":"TestA"}
+{"Action":"fail","Package":"p"}`
+	var out strings.Builder
+	err := check(strings.NewReader(events), &out, "", false)
+	if want := "SIGSEGV: segmentation violation\n1 passed, 0 failed, 0 skipped\n"; err == nil || out.String() != want {
+		t.Errorf("got %v and %q, want an error and %q", err, &out, want)
+	}
+}
