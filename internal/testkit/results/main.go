@@ -116,7 +116,7 @@ func (r *results) add(e event) {
 
 func (r *results) addOutput(e event) {
 	switch {
-	case resultLine.MatchString(e.Output):
+	case isOwnResult(e):
 		r.reported[e.testID] = true
 	case progress.MatchString(e.Output):
 	case r.reported[e.testID]: // go test -json gives the crash of a parallel test to the test that has printed last
@@ -126,7 +126,11 @@ func (r *results) addOutput(e event) {
 	}
 }
 
-var resultLine = regexp.MustCompile(`^ *--- (PASS|SKIP)`)
+// isOwnResult reports whether a line says that its test has passed or is skipped. A log may quote such a line of another test.
+func isOwnResult(e event) bool {
+	line := strings.TrimLeft(e.Output, " ")
+	return strings.HasPrefix(line, "--- PASS: "+e.Test+" (") || strings.HasPrefix(line, "--- SKIP: "+e.Test+" (")
+}
 
 // repeatedLines is how much of a test's log stands again at the end of the output, which is all that some CI services show.
 const repeatedLines = 20

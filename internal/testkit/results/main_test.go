@@ -35,7 +35,8 @@ func TestCheck(t *testing.T) {
 }
 
 func TestCrashAfterPass(t *testing.T) {
-	const events = `{"Action":"output","Package":"p","Test":"TestA","Output":"a log of TestA\n"}
+	const events = `{"Action":"output","Package":"p","Test":"TestA","Output":"        --- PASS: TestOfChild (0.01s)\n"}
+{"Action":"output","Package":"p","Test":"TestA","Output":"a log of TestA\n"}
 {"Action":"output","Package":"p","Test":"TestA","Output":"--- PASS: TestA (0.84s)\n"}
 {"Action":"output","Package":"p","Test":"TestA","Output":"SIGSEGV: segmentation violation\n"}
 {"Action":"pass","Package":"p","Test":"TestA"}
