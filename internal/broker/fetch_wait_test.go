@@ -1,6 +1,7 @@
 package broker
 
 import (
+	"runtime"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -150,6 +151,24 @@ func TestFetchWaitForAppend(t *testing.T) {
 			want(t, "waiters", n.partition("a", 0).waiters(), 0)
 		})
 	})
+}
+
+// TestFetchWaitForWholeProduce stops a Produce between its two partitions.
+func TestFetchWaitForWholeProduce(t *testing.T) {
+	n, c := startWithTopics(t, "a", "b")
+	first, last, woken := n.partition("a", 0), n.partition("b", 0), make(chan struct{}, 1)
+	first.addWaiter(woken)
+	req := c.produceRequest(produceVersion, -1, partitionBatch{"a", 0, nonidempotentBatch(1)}, partitionBatch{"b", 0, nonidempotentBatch(1)})
+	last.mu.Lock()
+	c.send(req)
+	for _, end := first.offsets(); end == 0; _, end = first.offsets() {
+		runtime.Gosched()
+	}
+	early := len(woken)
+	last.mu.Unlock()
+	c.receive(req)
+	want(t, "wake-ups before the last partition", early, 0)
+	want(t, "wake-ups after it", len(woken), 1)
 }
 
 func TestFetchWaitInterrupted(t *testing.T) {

@@ -126,7 +126,7 @@ func (p *partition) reserveLocked(batch *recordbatch.Batch) *apiError {
 	return nil
 }
 
-// writeLocked writes a batch to the log, updates the producer's state and wakes fetches.
+// writeLocked writes a batch to the log and updates the producer's state. Broker.produce wakes the fetches.
 func (p *partition) writeLocked(req *wire.Request, batch *recordbatch.Batch, sequence producer.Batch, result *kmsg.ProduceResponseTopicPartition) {
 	s := p.topic.settings.Load()
 	if s.Records.AppendTime { // read under the lock, so that times in the log never decrease
@@ -152,7 +152,6 @@ func (p *partition) writeLocked(req *wire.Request, batch *recordbatch.Batch, seq
 		}
 	}
 	p.scheduleCompactionLocked()
-	p.wakeLocked()
 }
 
 // countProducersLocked updates the number of producers of all partitions together. before is how many of
@@ -307,6 +306,12 @@ func (p *partition) removeWaiter(ch chan struct{}) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	delete(p.waiting, ch)
+}
+
+func (p *partition) wake() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.wakeLocked()
 }
 
 func (p *partition) wakeLocked() {

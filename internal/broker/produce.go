@@ -17,6 +17,7 @@ import (
 // Behavior:
 //   - Each partition is handled on its own. Its records have to be one valid batch that
 //     the topic's configs allow; then the producer's sequence numbers are checked.
+//   - A waiting Fetch is woken after the whole request, as in Kafka, and not after each partition.
 //   - A rejected batch changes nothing. Its result has base offset -1 and, from version 8
 //     on, a message; records that the topic's configs do not allow are listed.
 //   - A broker that does not lead a partition returns NOT_LEADER_OR_FOLLOWER and, from version 10 on,
@@ -50,15 +51,20 @@ func (b *Broker) produce(req *wire.Request, r *kmsg.ProduceRequest) wire.Reply {
 		resp := wire.ErrorResponse(r, kerr.TransactionalIDAuthorizationFailed.Code, "a batch is part of a transaction, and the request has no transactional id")
 		return produceReply(r, resp, true)
 	}
-	resp, next, failed := req.NewProduceResponse(), 0, false
+	resp, next, partitions := req.NewProduceResponse(), 0, 0
+	accepted := make([]*partition, 0, 16) // on the stack
 	for i := range r.Topics {
 		if len(r.Topics[i].Partitions) == 0 {
 			continue // Kafka leaves it out of the response, too
 		}
-		topicFailed := b.produceTopic(req, r, &r.Topics[i], resp.Topics[next].Partitions)
+		accepted = b.produceTopic(req, r, &r.Topics[i], resp.Topics[next].Partitions, accepted)
 		next++
-		failed = failed || topicFailed
+		partitions += len(r.Topics[i].Partitions)
 	}
+	for _, p := range accepted {
+		p.wake()
+	}
+	failed := len(accepted) < partitions
 	if failed {
 		b.nameLeaders(req, resp)
 	}
@@ -125,8 +131,8 @@ func produceReply(r *kmsg.ProduceRequest, resp kmsg.Response, failed bool) wire.
 	return reply
 }
 
-// produceTopic produces to the partitions of one topic and reports whether any of them failed.
-func (b *Broker) produceTopic(req *wire.Request, r *kmsg.ProduceRequest, t *kmsg.ProduceRequestTopic, results []kmsg.ProduceResponseTopicPartition) (failed bool) {
+// produceTopic produces to the partitions of one topic, and appends those without an error to accepted.
+func (b *Broker) produceTopic(req *wire.Request, r *kmsg.ProduceRequest, t *kmsg.ProduceRequestTopic, results []kmsg.ProduceResponseTopicPartition, accepted []*partition) []*partition {
 	topic, notFound := b.findTopic(t.Topic, t.TopicID, r.Version >= 13)
 	options := recordbatch.Options{Version: r.Version, Topic: t.Topic}
 	if topic != nil {
@@ -145,9 +151,11 @@ func (b *Broker) produceTopic(req *wire.Request, r *kmsg.ProduceRequest, t *kmsg
 		} else {
 			b.produceBatch(req, r, p, t.Partitions[i].Records, options, result)
 		}
-		failed = failed || result.ErrorCode != 0
+		if result.ErrorCode == 0 {
+			accepted = append(accepted, p)
+		}
 	}
-	return failed
+	return accepted
 }
 
 // checkProduce returns the errors that do not depend on the batch. p is nil if the partition
