@@ -23,9 +23,9 @@ func TestVerdict(t *testing.T) {
 		log                string // keys
 		findings           []string
 	}{
-		{"retry after a late response", "kafkajs", timeout + "idempotent=false",
-			"delay 700ms after produce nth=2", "o-0 o-1 o-1 o-2",
-			[]string{`probably_duplicated key "o-1" 0:1 0:2 (delay 700ms after produce nth=2)`}},
+		{"retry after a late response", "kafkajs", "3 each requestTimeout=2000 idempotent=false", // a retry that times out too is a third copy
+			"delay 2.5s after produce nth=2", "o-0 o-1 o-1 o-2",
+			[]string{`probably_duplicated key "o-1" 0:1 0:2 (delay 2.5s after produce nth=2)`}},
 		{"retry before a delayed request", "aiokafka", "3 each request_timeout_ms=1000",
 			"delay 1m before produce nth=2", "o-0 o-1 o-2 o-1", // the final verdict ends the delay
 			[]string{`probably_duplicated key "o-1" 0:3 0:1 (delay 1m before produce nth=2)`, `reordered key "o-1" 0:3 (delay 1m before produce nth=2)`}},
