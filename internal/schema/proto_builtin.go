@@ -26,8 +26,8 @@ func standardFile(name string) protoreflect.FileDescriptor {
 	return file
 }
 
-// builtInText returns a file that Confluent's registry has built in. Clients register no references for those.
-func builtInText(name string) (content string, ok bool) {
+// BuiltInText returns a file that Confluent's registry has built in. Clients register no references for those.
+func BuiltInText(name string) (content string, ok bool) {
 	if content, ok := googleTypes[name]; ok {
 		return `syntax = "proto3"; package google.type; ` + content, true
 	}

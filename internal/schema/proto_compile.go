@@ -73,7 +73,7 @@ type missingImport struct{ error }
 
 func (c *protoCompiler) link(name string) (linker.File, error) {
 	content, err := c.read(name)
-	if builtIn, ok := builtInText(name); ok && errors.As(err, new(missingImport)) {
+	if builtIn, ok := BuiltInText(name); ok && errors.As(err, new(missingImport)) {
 		return c.linkText(name, builtIn)
 	} else if err != nil {
 		return nil, err

@@ -1,12 +1,18 @@
-package schema
+// Package google compares the built-in files of google/type with Google's own. It is a module of its own, because
+// google.golang.org/genproto in the main go.mod would raise dozens of modules of each user.
+package google
 
 import (
-	"errors"
-	"fmt"
+	"io"
+	"io/fs"
+	"strings"
 	"testing"
 
+	"github.com/bufbuild/protocompile"
+	"github.com/fencepostmq/fencepost/internal/schema"
 	"github.com/google/go-cmp/cmp"
 	"google.golang.org/protobuf/reflect/protodesc"
+	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/reflect/protoregistry"
 	"google.golang.org/protobuf/testing/protocmp"
 	"google.golang.org/protobuf/types/descriptorpb"
@@ -31,24 +37,28 @@ import (
 	_ "google.golang.org/genproto/googleapis/type/timeofday"
 )
 
+func openBuiltIn(name string) (io.ReadCloser, error) {
+	text, ok := schema.BuiltInText(name)
+	if !ok {
+		return nil, fs.ErrNotExist
+	}
+	return io.NopCloser(strings.NewReader(text)), nil
+}
+
 func TestGoogleTypes(t *testing.T) {
-	if got, want := len(googleTypes), protoregistry.GlobalFiles.NumFilesByPackage("google.type"); got != want {
-		t.Errorf("%d files are built in, want %d", got, want)
+	if got := protoregistry.GlobalFiles.NumFilesByPackage("google.type"); got != 17 {
+		t.Errorf("the test has %d of Google's files, want 17", got)
 	}
-	for name := range googleTypes {
-		file, err := compileProto("root.proto", func(wanted string) (string, error) {
-			if wanted != "root.proto" {
-				return "", missingImport{errors.ErrUnsupported}
-			}
-			return fmt.Sprintf(`syntax = "proto3"; import %q;`, name), nil
-		})
-		original, errOriginal := protoregistry.GlobalFiles.FindFileByPath(name)
-		if err := errors.Join(err, errOriginal); err != nil {
-			t.Fatal(name, err)
+	compiler := protocompile.Compiler{Resolver: protocompile.WithStandardImports(&protocompile.SourceResolver{Accessor: openBuiltIn})}
+	protoregistry.GlobalFiles.RangeFilesByPackage("google.type", func(original protoreflect.FileDescriptor) bool {
+		files, err := compiler.Compile(t.Context(), original.Path())
+		if err != nil {
+			t.Fatal(original.Path(), err)
 		}
-		got, want := protodesc.ToFileDescriptorProto(file.Imports().Get(0)), protodesc.ToFileDescriptorProto(original)
+		got, want := protodesc.ToFileDescriptorProto(files[0]), protodesc.ToFileDescriptorProto(original)
 		if diff := cmp.Diff(want, got, protocmp.Transform(), protocmp.IgnoreFields(new(descriptorpb.FileDescriptorProto), "options", "source_code_info")); diff != "" {
-			t.Errorf("%s (-Google +built in):\n%s", name, diff)
+			t.Errorf("%s (-Google +built in):\n%s", original.Path(), diff)
 		}
-	}
+		return true
+	})
 }
