@@ -1,6 +1,7 @@
 package fencepost
 
 import (
+	"crypto/tls"
 	"slices"
 	"time"
 
@@ -202,6 +203,9 @@ func SweepSkip(patterns ...string) SweepOption { return kafkatest.SweepSkip(patt
 
 // TLS is [kafkatest.TLS].
 func TLS(files ...string) Option { return kafkatest.TLS(files...) }
+
+// TLSConfig is [kafkatest.TLSConfig].
+func TLSConfig(config *tls.Config) Option { return kafkatest.TLSConfig(config) }
 
 // Topic is [kafkatest.Topic].
 func Topic(name string, partitions int, configs ...string) Option {

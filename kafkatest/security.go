@@ -22,8 +22,21 @@ func TLS(files ...string) Option {
 	}
 }
 
-// TLSConfig returns the configuration for clients in Go that trusts the certificate of the option TLS.
-// Without that option it returns nil.
+// TLSConfig encrypts the connections of Kafka clients with a server's configuration, such as one that requires client
+// certificates with ClientAuth and ClientCAs. If config has no certificate, the brokers get one as with the option TLS.
+// Connections of Broker.Dial have no TLS.
+func TLSConfig(config *tls.Config) Option {
+	return func(c *server.Config) error {
+		if config == nil {
+			return errors.New("invalid TLS configuration: it is nil")
+		}
+		c.TLSConfig = config
+		return nil
+	}
+}
+
+// TLSConfig returns a new configuration for clients in Go, or nil without TLS. It trusts the certificate of the option TLS,
+// or the Certificates of the option TLSConfig. It has no client certificate.
 func (b *Broker) TLSConfig() *tls.Config { return b.server.Host.TLSConfig() }
 
 // CAFile returns the file with the CA certificate that the option TLS made, in PEM. Close removes it. CAFile

@@ -72,6 +72,7 @@ type commonFlags struct {
 	ordered         bool
 	strict          bool
 	tls             string
+	tlsClientCA     string
 	users           []string
 	saslLifetime    time.Duration
 	schemas         schemaFlags
@@ -96,13 +97,14 @@ func (f *commonFlags) register(flags *pflag.FlagSet, defaultSeed uint64, seedUsa
 	flags.StringVar(&f.partitioner, "partitioner", "murmur2", "hash input keys with `murmur2|crc32`, as Java or librdkafka does")
 	flags.Uint64Var(&f.seed, "seed", defaultSeed, seedUsage)
 	flags.StringVar(&f.tls, "tls", "", "encrypt Kafka connections, with a new certificate or with your files, as `auto|CERT,KEY`")
+	flags.StringVar(&f.tlsClientCA, "tls-client-ca", "", "with --tls, require a client certificate from a CA in this PEM `FILE`")
 	flags.StringArrayVar(&f.users, "sasl", nil, "let only `USER[:PASSWORD]` connect; repeatable; see fencepost docs security")
 	flags.DurationVar(&f.saslLifetime, "sasl-lifetime", 0, "clients must authenticate again within this time")
 	f.schemas.register(flags)
 	setGroup(flags, flagtable.Program, "scenario")
 	setGroup(flags, flagtable.Outcomes, "records", "ignore", "identity", "strict", "ordered")
 	setGroup(flags, flagtable.Broker, "topic", "broker-config", "group-config", "brokers", "upstream", "upstream-config", "unknown-producer", "kafka-version",
-		"partitioner", "seed", "tls", "sasl", "sasl-lifetime", "registry", "schema", "key-schema")
+		"partitioner", "seed", "tls", "tls-client-ca", "sasl", "sasl-lifetime", "registry", "schema", "key-schema")
 }
 
 // options returns the options of the broker. changed reports whether a flag was given. The
@@ -153,12 +155,7 @@ func (f *commonFlags) options(changed func(flag string) bool, run string) (o []f
 	if f.ordered {
 		o = append(o, fencepost.Ordered())
 	}
-	switch {
-	case f.tls == tlsAuto:
-		o = append(o, fencepost.TLS())
-	case changed("tls"):
-		o = append(o, fencepost.TLS(strings.Split(f.tls, ",")...))
-	}
+	o = append(o, f.tlsOptions(changed)...)
 	for _, u := range f.users {
 		name, password, _ := strings.Cut(u, ":")
 		o = append(o, fencepost.SASL(name, password))

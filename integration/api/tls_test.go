@@ -57,6 +57,7 @@ func TestTLS(t *testing.T) {
 }
 
 func TestTLSOptions(t *testing.T) {
+	withEmpty := fencepost.TLSConfig(&tls.Config{Certificates: []tls.Certificate{{}}})
 	for _, tt := range []struct {
 		name    string
 		options []fencepost.Option
@@ -65,6 +66,9 @@ func TestTLSOptions(t *testing.T) {
 		{"no certificate", []fencepost.Option{fencepost.Listen("ssl://127.0.0.1:0")}, "ssl://127.0.0.1:0 needs a certificate: --tls auto, or the option TLS"},
 		{"another protocol", []fencepost.Option{fencepost.Listen("https://127.0.0.1:0")}, `invalid protocol in "https://127.0.0.1:0": want plaintext, ssl, sasl_plaintext or sasl_ssl`},
 		{"one file", []fencepost.Option{fencepost.TLS("cert.pem")}, "invalid number of TLS files 1: want a certificate and its key, or none"},
+		{"no configuration", []fencepost.Option{fencepost.TLSConfig(nil)}, "invalid TLS configuration: it is nil"},
+		{"an empty certificate", []fencepost.Option{withEmpty}, "the option TLSConfig: Certificates[0] needs a certificate and its key"},
+		{"two certificates", []fencepost.Option{withEmpty, fencepost.TLS()}, "the option TLSConfig has a certificate: remove it, or the option TLS"},
 		{"a missing file", []fencepost.Option{fencepost.TLS("cert.pem", "key.pem")}, "TLS certificate cert.pem with key key.pem: open cert.pem: no such file or directory"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {

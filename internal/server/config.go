@@ -1,6 +1,7 @@
 package server
 
 import (
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"math/rand/v2"
@@ -11,6 +12,7 @@ import (
 	configs "github.com/fencepostmq/fencepost/internal/broker/config"
 	"github.com/fencepostmq/fencepost/internal/fault"
 	"github.com/fencepostmq/fencepost/internal/server/client"
+	"github.com/fencepostmq/fencepost/internal/server/listener"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/fencepostmq/fencepost/internal/wire"
 	"github.com/fencepostmq/fencepost/internal/wire/sasl"
@@ -23,6 +25,7 @@ type Config struct {
 	InMemory      bool
 	TLS           bool
 	TLSFiles      []string
+	TLSConfig     *tls.Config
 	SASL          bool        // clients have to authenticate
 	Users         *sasl.Users // none without SASL, unless clients create them
 	Topics        []broker.Topic
@@ -104,6 +107,9 @@ func NewConfig[Option ~func(*Config) error](options []Option) (*Config, error) {
 	if c.Upstream != nil && c.SASL {
 		return nil, errors.New("clients authenticate with the users of the real cluster: use either --sasl or --upstream")
 	}
+	if c.TLS && listener.HasCertificate(c.TLSConfig) {
+		return nil, errors.New("the option TLSConfig has a certificate: remove it, or the option TLS")
+	}
 	if len(c.Listen) == 0 && !c.InMemory {
 		c.Listen = []ListenAddress{{Address: "127.0.0.1:0"}}
 	}
@@ -131,11 +137,13 @@ func (c *Config) finishBrokerConfigs() error {
 // Warning names the broker configs that have no effect, or is "".
 func (c *Config) Warning() string { return configs.Warning(c.BrokerConfigs) }
 
+func (c *Config) hasTLS() bool { return c.TLS || c.TLSConfig != nil }
+
 // setProtocol sets the default protocol of a listener, and checks that the options suit the protocol.
 func (c *Config) setProtocol(l *ListenAddress) error {
 	if l.Protocol == "" {
 		l.Protocol = protocolPlain
-		if c.TLS {
+		if c.hasTLS() {
 			l.Protocol = protocolSSL
 		}
 		if c.SASL {
@@ -145,7 +153,7 @@ func (c *Config) setProtocol(l *ListenAddress) error {
 	switch {
 	case l.uses(protocolSASL) && !c.SASL:
 		return fmt.Errorf("%s://%s needs a user: --sasl USER:PASSWORD, or the option SASL", strings.ToLower(l.Protocol), l.Address)
-	case l.uses(protocolSSL) && !c.TLS:
+	case l.uses(protocolSSL) && !c.hasTLS():
 		return fmt.Errorf("%s://%s needs a certificate: --tls auto, or the option TLS", strings.ToLower(l.Protocol), l.Address)
 	}
 	return nil

@@ -63,8 +63,8 @@ func (s *Server) startService(service Service, b Broker) error {
 }
 
 func (s *Server) listen(c *Config) error {
-	if c.TLS {
-		if err := s.Host.UseTLS(c.TLSFiles); err != nil {
+	if c.hasTLS() {
+		if err := s.Host.UseTLS(c.TLSFiles, c.TLSConfig); err != nil {
 			return err
 		}
 	}

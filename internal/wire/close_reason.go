@@ -33,6 +33,8 @@ const (
 	ReasonNoTLS
 	ReasonUnexpectedTLS
 	ReasonTLSFailed
+	ReasonNoClientCertificate
+	ReasonBadClientCertificate
 	ReasonInternal
 )
 
@@ -64,6 +66,8 @@ var reasons = [...]string{
 	ReasonNoTLS:                "the client does not use TLS, but this port does",
 	ReasonUnexpectedTLS:        "the client uses TLS, but this port does not",
 	ReasonTLSFailed:            "the TLS handshake failed, maybe because the client does not trust the certificate",
+	ReasonNoClientCertificate:  "the client has sent no certificate, but this port needs one",
+	ReasonBadClientCertificate: "the certificate of the client was rejected",
 	ReasonInternal:             "a bug in this broker",
 }
 

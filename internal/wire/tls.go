@@ -20,6 +20,10 @@ const (
 // tlsAlert is what Kafka sends to a client without TLS: a fatal alert, internal_error. Clients recognize it.
 var tlsAlert = []byte{0x15, 3, 3, 0, 2, 2, 80}
 
+// noClientCertificate is the text of an error for which crypto/tls has no type. Clients in Go and Java also cause it with a
+// certificate from another CA, because they send only one that the server has asked for.
+const noClientCertificate = "tls: client didn't provide a certificate"
+
 // A tlsSocket is the connection below TLS.
 type tlsSocket struct {
 	net.Conn
@@ -59,6 +63,7 @@ func (c *Conn) handshake() *failure {
 	c.out.deadline.until(end)
 	err := t.Handshake()
 	var noTLS tls.RecordHeaderError
+	var rejected *tls.CertificateVerificationError
 	switch {
 	case err == nil:
 		return nil
@@ -71,6 +76,11 @@ func (c *Conn) handshake() *failure {
 	case errors.As(err, &noTLS) && noTLS.Conn != nil:
 		c.socket.Write(tlsAlert) //nolint:errcheck // the connection ends in any case
 		return closeWith(ReasonNoTLS, "its first bytes are %x", noTLS.RecordHeader)
+	case err.Error() == noClientCertificate:
+		return closeWith(ReasonNoClientCertificate, "it has none, or none from a CA that this port accepts")
+	case errors.As(err, &rejected) && len(rejected.UnverifiedCertificates) > 0:
+		leaf := rejected.UnverifiedCertificates[0]
+		return closeWith(ReasonBadClientCertificate, "%.200q, issued by %.200q: %w", leaf.Subject, leaf.Issuer, rejected.Err)
 	}
 	return &failure{ReasonTLSFailed, err}
 }

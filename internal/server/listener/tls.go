@@ -1,6 +1,7 @@
 package listener
 
 import (
+	"cmp"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
@@ -23,17 +24,44 @@ type brokerTLS struct {
 	caFile    string
 }
 
-// UseTLS reads a certificate and its key. Without files it makes a CA. It has to be called before Listen.
-func (h *Host) UseTLS(files []string) (err error) {
-	h.tls, err = newTLS(files)
+// UseTLS sets the brokers' configuration to a copy of base, which may be nil. If base has no certificate, UseTLS reads one and
+// its key from the files, or makes a CA. It has to be called before Listen.
+func (h *Host) UseTLS(files []string, base *tls.Config) (err error) {
+	h.tls, err = newTLS(files, base)
 	return err
 }
 
+// HasCertificate reports whether a server can present a certificate with c, which may be nil.
+func HasCertificate(c *tls.Config) bool {
+	if c == nil {
+		return false
+	}
+	return len(c.Certificates) > 0 || c.GetCertificate != nil || c.GetConfigForClient != nil
+}
+
+// trust adds the first certificate of each chain to roots.
+func trust(roots *x509.CertPool, chains []tls.Certificate) error {
+	for i, c := range chains {
+		if len(c.Certificate) == 0 || c.PrivateKey == nil {
+			return fmt.Errorf("the option TLSConfig: Certificates[%d] needs a certificate and its key", i)
+		}
+		leaf, err := x509.ParseCertificate(c.Certificate[0])
+		if err != nil {
+			return fmt.Errorf("the option TLSConfig: Certificates[%d]: %w", i, err)
+		}
+		roots.AddCert(leaf)
+	}
+	return nil
+}
+
 // newTLS reads the certificate. Without files it makes a CA, and issueCertificate makes the certificate later.
-func newTLS(files []string) (t *brokerTLS, err error) {
+func newTLS(files []string, base *tls.Config) (t *brokerTLS, err error) {
 	roots := x509.NewCertPool()
-	t = &brokerTLS{client: &tls.Config{RootCAs: roots}}
-	t.server = &tls.Config{GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return t.current.Load(), nil }}
+	t = &brokerTLS{server: cmp.Or(base.Clone(), new(tls.Config)), client: &tls.Config{RootCAs: roots}}
+	if HasCertificate(base) {
+		return t, trust(roots, base.Certificates)
+	}
+	t.server.GetCertificate = func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return t.current.Load(), nil }
 	if len(files) > 0 {
 		c, err := tls.LoadX509KeyPair(files[0], files[1])
 		if err != nil {

@@ -1,4 +1,4 @@
-// Package certificate makes a CA and certificates for servers, for --tls auto and for tests.
+// Package certificate makes a CA and certificates for servers and clients, for --tls auto and for tests.
 package certificate
 
 import (
@@ -55,6 +55,13 @@ func (a *Authority) Issue(hosts []string) (*tls.Certificate, error) {
 			c.DNSNames = append(c.DNSNames, h)
 		}
 	}
+	return a.sign(c)
+}
+
+// IssueClient returns a certificate for a client with this name.
+func (a *Authority) IssueClient(name string) (*tls.Certificate, error) {
+	c := template(name)
+	c.KeyUsage, c.ExtKeyUsage = x509.KeyUsageDigitalSignature, []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}
 	return a.sign(c)
 }
 
