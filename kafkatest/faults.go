@@ -8,7 +8,8 @@ import (
 	"github.com/fencepostmq/fencepost/internal/server"
 )
 
-// Fault adds a fault rule, such as "disconnect after produce attempt=1 times=all".
+// Fault adds a fault rule, such as "disconnect after produce attempt=1 times=all". A rule such as
+// "observe before offset_commit group=billing" only counts requests, see Broker.Fired.
 func Fault(rule string) Option {
 	return func(c *server.Config) error {
 		r, err := fault.Parse(rule)
@@ -34,7 +35,7 @@ func OnPause(pause func(time.Duration)) Option {
 
 // FaultStatus is a fault rule with its counters.
 //
-//	Rule                      // its method String returns the text
+//	Rule                      // its method String returns the text, and IsObserver reports whether it only counts
 //	Seen, Matched, Fired int  // requests of its API, those that match, and those that got the fault
 //	NoEffect int              // how often it had no response to change
 //	Held int                  // requests and responses that wait for Release
@@ -62,7 +63,7 @@ func (b *Broker) ClearFaults() { b.server.Faults.Clear() }
 func (b *Broker) Faults() []FaultStatus { return b.server.Faults.Status() }
 
 // Fired returns how often a fault rule has fired. The rule is given by its name or its text; ""
-// counts all rules. Fired returns an error if there is no such rule.
+// counts all rules but those with the action observe. Fired returns an error if there is no such rule.
 func (b *Broker) Fired(rule string) (int, error) { return b.server.Faults.Fired(rule) }
 
 // WaitFired waits until a fault rule has fired n times since it was added or reset, see Fired. It returns an
@@ -76,5 +77,5 @@ func (b *Broker) WaitFired(ctx context.Context, rule string, n int) error {
 // Release returns an error if nothing waits or lags.
 func (b *Broker) Release(rule string) error { return b.server.Faults.Release(rule) }
 
-// Unfired returns the fault rules that never fired.
+// Unfired returns the fault rules that never fired, without those with the action observe.
 func (b *Broker) Unfired() []FaultStatus { return b.server.Faults.Unfired() }

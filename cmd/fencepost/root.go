@@ -196,7 +196,7 @@ func newReadyMessage(b *fencepost.Broker) readyMessage {
 
 // nothingStoredHint says why no record is stored. It returns "" if there are records, or if none were expected.
 func nothingStoredHint(v fencepost.Verdict, code exitCode, connected bool, faults []fencepost.FaultStatus) string {
-	fired := slices.IndexFunc(faults, func(f fencepost.FaultStatus) bool { return f.Fired > 0 })
+	fired := slices.IndexFunc(faults, func(f fencepost.FaultStatus) bool { return f.Fired > 0 && !f.Rule.IsObserver() })
 	switch {
 	case v.WasReset() && !v.Stored(): // the records before it have had their verdict
 		return ""

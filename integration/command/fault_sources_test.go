@@ -123,6 +123,7 @@ func TestFaultSources(t *testing.T) {
 		{" DISCONNECT  after Produce  topic=orders nth=2 name=second", "disconnect after produce topic=orders nth=2 name=second", 1},
 		{"error 6 before produce topic=ord* every=2 times=2", "error NOT_LEADER_OR_FOLLOWER before produce topic=ord* every=2 times=2", 2},
 		{"delay 1ms, disconnect before produce sequence=1", "delay 1ms, disconnect before produce sequence=1", 1},
+		{"observe before produce topic=orders", "observe before produce topic=orders", 3},
 	} {
 		for _, source := range faultSources {
 			t.Run(source.name+"/"+c.canonical, func(t *testing.T) {

@@ -84,6 +84,7 @@ func (in *Injector) crashUnreplicated(ctx context.Context, req *wire.Request, f 
 	req.Unreplicated = true
 	reply := in.next.Handle(ctx, req)
 	req.Unreplicated = false
+	in.observe(After, req, reply.Result)
 	in.crash(req, f)
 	reply.Reason = wire.ReasonCrash
 	if reply.Response == nil {

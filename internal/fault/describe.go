@@ -71,6 +71,9 @@ func (r *Rule) describeAction() string {
 	if r.isPartial() {
 		returnCode += " for what matches"
 	}
+	if r.IsObserver() {
+		return "count it, and change nothing"
+	}
 	if r.Lose {
 		return r.describeCrash() + ": no follower has the batch, so it is lost, although with acks=1 it was acknowledged"
 	}

@@ -24,7 +24,7 @@ func (in *Injector) Handle(ctx context.Context, req *wire.Request) wire.Reply {
 		in.requests[api].Add(1)
 	}
 	switch {
-	case !rules.has(api):
+	case !rules.has(api) && !in.observers.Load().has(api):
 		return in.next.Handle(ctx, req)
 	case req.Mode == wire.Pipelined:
 		return in.passPipelined(ctx, req)
@@ -36,6 +36,7 @@ func (in *Injector) Handle(ctx context.Context, req *wire.Request) wire.Reply {
 
 // injectBefore applies the rules with Phase Before.
 func (in *Injector) injectBefore(ctx context.Context, req *wire.Request) wire.Reply {
+	in.observe(Before, req, nil)
 	f := in.fireInOutage(req)
 	if f == nil {
 		f = in.fire(Before, req, wire.Reply{})
@@ -86,6 +87,7 @@ func (in *Injector) injectBefore(ctx context.Context, req *wire.Request) wire.Re
 // injectAfter calls the next handler and applies the rules with Phase After.
 func (in *Injector) injectAfter(ctx context.Context, req *wire.Request) wire.Reply {
 	reply := in.passOn(ctx, in.withoutLongPoll(req))
+	in.observe(After, req, reply.Result)
 	f := in.fire(After, req, reply)
 	if f == nil {
 		return reply

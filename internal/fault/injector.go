@@ -62,6 +62,8 @@ type Injector struct {
 	// rulesByAPI is replaced as a whole, so that a request without a rule for its API takes
 	// no lock. It is nil while there are no rules.
 	rulesByAPI atomic.Pointer[ruleIndex]
+	// observers has the rules with the action Observe, which rulesByAPI leaves out. Both are nil together.
+	observers atomic.Pointer[ruleIndex]
 
 	unacknowledged unacknowledged // has its own lock
 
@@ -230,9 +232,9 @@ func (in *Injector) Lookup(nameOrRule string) (Status, error) {
 	return a.status(in.requestCounts()), nil
 }
 
-// Unfired returns the status of each rule that never fired.
+// Unfired returns the status of each rule that never fired, without observers.
 func (in *Injector) Unfired() []Status {
-	return slices.DeleteFunc(in.Status(), func(st Status) bool { return st.Fired > 0 })
+	return slices.DeleteFunc(in.Status(), func(st Status) bool { return st.Fired > 0 || st.Rule.IsObserver() })
 }
 
 // SuspendDelays ends all delays and lags. Until resume is called, later requests are not delayed either.
@@ -296,15 +298,20 @@ func (in *Injector) requestCounts() []uint64 {
 	return counts
 }
 
-// updateIndexLocked rebuilds rulesByAPI after the rules have changed.
+// updateIndexLocked rebuilds rulesByAPI and observers after the rules have changed.
 func (in *Injector) updateIndexLocked() {
 	in.notifyLocked()
 	if len(in.rules) == 0 {
 		in.rulesByAPI.Store(nil)
+		in.observers.Store(nil)
 		return
 	}
-	index := make(ruleIndex, len(in.requests))
+	faults, observers := make(ruleIndex, len(in.requests)), make(ruleIndex, len(in.requests))
 	for _, a := range in.rules {
+		index := faults
+		if a.rule.IsObserver() {
+			index = observers
+		}
 		rules := &index[a.rule.API][a.rule.firesAt()]
 		*rules = append(*rules, a)
 		if a.rule.API == int16(kmsg.ShareAcknowledge) { // see rulesFor
@@ -312,7 +319,8 @@ func (in *Injector) updateIndexLocked() {
 			*rules = append(*rules, a)
 		}
 	}
-	in.rulesByAPI.Store(&index)
+	in.observers.Store(&observers)
+	in.rulesByAPI.Store(&faults)
 }
 
 // A ruleIndex holds the rules for each API key and phase, in the order in which they were

@@ -17,11 +17,14 @@ var allActions = append(slices.Clone(actionWords[1:]), delayWord, holdWord)
 
 const grammar = "<action>[, <action>] <before|after> <api> [key=value ...]"
 
+const observeAlone = "observe alone, and a second rule for the fault"
+
 // synonyms maps words that people try to the words of the grammar.
 var synonyms = map[string]string{
 	"close": "disconnect", "cut": "disconnect", "reset": "disconnect",
 	"sigkill": "kill", "stop": "crash", "restart": "crash", "elect": "move", "failover": "move",
 	"lose": "drop", "loss": "drop", "mute": "drop", "blackhole": "drop", "timeout": "drop",
+	"watch": "observe", "spy": "observe", "monitor": "observe",
 	"quota": "throttle", "limit-rate": "throttle",
 	"block": holdWord, "suspend": "pause", "freeze": "pause", "sigstop": "pause",
 	"wait": delayWord, "sleep": delayWord, "slow": delayWord, "latency": delayWord,
@@ -99,7 +102,7 @@ func (p *parser) fail(t token, problem, want, suggestion string) error {
 
 // actions parses everything before the phase.
 func (p *parser) actions() error {
-	if err := p.action("drop, disconnect, error CODE, outage DURATION, lag DURATION, crash, move, kill, pause DURATION, throttle DURATION, delay DURATION or hold"); err != nil {
+	if err := p.action("drop, disconnect, error CODE, outage DURATION, lag DURATION, crash, move, kill, pause DURATION, throttle DURATION, delay DURATION, hold or observe"); err != nil {
 		return err
 	}
 	for p.peek().kind == commaToken {
@@ -122,10 +125,14 @@ func (p *parser) action(want string) error {
 	switch {
 	case action <= int(DelayOnly) && !isDelay:
 		return p.fail(t, "unknown action "+strconv.Quote(t.text), want, suggest(t.text, allActions))
+	case p.rule.IsObserver():
+		return p.fail(t, fmt.Sprintf("%q after %q", word, p.rule.actionText()), observeAlone, "")
 	case p.rule.Action != DelayOnly || p.rule.Delay > 0 && isDelay:
 		return p.fail(t, fmt.Sprintf("%q after %q", word, p.rule.actionText()), "one action, or delay DURATION, ACTION", "")
 	case Action(action) == Lag && p.rule.Delay > 0:
 		return p.fail(t, fmt.Sprintf("%q after %q", word, p.rule.actionText()), "lag alone, because a request that waits stops all of its partitions", "")
+	case Action(action) == Observe && p.rule.Delay > 0:
+		return p.fail(t, fmt.Sprintf("%q after %q", word, p.rule.actionText()), observeAlone, "")
 	case word == holdWord:
 		p.rule.Delay = UntilReleased
 		return nil
@@ -259,7 +266,7 @@ func (p *parser) keys() error {
 		}
 	}
 	if !seen["times"] {
-		p.rule.Times = defaultTimes(seen["every"] || seen["for"])
+		p.rule.Times = defaultTimes(seen["every"] || seen["for"] || p.rule.IsObserver())
 	}
 	if p.rule.Action == Outage && p.rule.Times != 1 {
 		return p.fail(p.peek(), "an outage that begins more than once", "no times, every or for: nth=N chooses the request", "")
@@ -283,6 +290,9 @@ func (p *parser) keyValue(seen map[string]bool) error {
 		return p.fail(t, "a second "+k.name, "one: "+k.name+"="+k.want, "")
 	}
 	seen[k.name] = true
+	if err := p.checkObserverKey(t, k); err != nil {
+		return err
+	}
 	if want := k.needs(&p.rule); want != "" {
 		return p.fail(t, fmt.Sprintf("%s can never match %s %s", k.name, p.rule.Phase, p.rule.api()), want, "")
 	}

@@ -41,8 +41,12 @@ func (a *activeRule) canFireOn(sender *target) bool {
 
 // passPipelined passes on a pipelined request for whose API there are rules.
 func (in *Injector) passPipelined(ctx context.Context, req *wire.Request) wire.Reply {
+	sent := in.markPipelinedRetries(req)
+	in.observe(Before, req, nil)
 	in.count(Before, req, nil)
 	return in.next.Handle(ctx, req).Then(func(reply wire.Reply) wire.Reply {
+		in.unacknowledged.settle(sent, reply.Result)
+		in.observe(After, req, reply.Result)
 		in.count(After, req, reply.Result)
 		return reply
 	})

@@ -63,9 +63,35 @@ func (u *unacknowledged) remove(hashes []uint64) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	for _, h := range hashes {
-		u.counts[h]--
-		if u.counts[h] <= 0 {
+		if u.counts[h] > 1 {
+			u.counts[h]--
+		} else {
 			delete(u.counts, h)
+		}
+	}
+}
+
+// hasAny reports whether any of the records was sent and not acknowledged.
+func (u *unacknowledged) hasAny(hashes []uint64) bool {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	return slices.ContainsFunc(hashes, func(h uint64) bool { return u.counts[h] > 0 })
+}
+
+// settle forgets the records that a response acknowledges, and remembers the others. result may be nil.
+func (u *unacknowledged) settle(sent map[wire.TopicPartition][]uint64, result kmsg.Response) {
+	if len(sent) == 0 {
+		return
+	}
+	var stored map[wire.TopicPartition]int64
+	if resp, ok := result.(*kmsg.ProduceResponse); ok {
+		stored = baseOffsets(resp)
+	}
+	for tp, hashes := range sent {
+		if _, ok := stored[tp]; ok {
+			u.remove(hashes)
+		} else {
+			u.add(hashes)
 		}
 	}
 }
@@ -78,7 +104,7 @@ func (u *unacknowledged) reset() {
 
 // readsRecords reports whether a retry has to be recognized by its records, which takes time.
 func (in *Injector) readsRecords(rules *ruleIndex) bool {
-	return in.FollowsRetries.Load() || rules.asksForRetries()
+	return in.FollowsRetries.Load() || rules.asksForRetries() || in.observers.Load().asksForRetries()
 }
 
 // asksForRetries reports whether a rule has the condition batch.
@@ -107,4 +133,21 @@ func (in *Injector) injectKnowingRetries(ctx context.Context, req *wire.Request)
 		}
 	}
 	return reply
+}
+
+// markPipelinedRetries sets RepeatsRecords if an observer needs it, and returns the records for settle. They are remembered
+// only after a failure, because a program may have equal records in flight.
+func (in *Injector) markPipelinedRetries(req *wire.Request) map[wire.TopicPartition][]uint64 {
+	if isAcks0(req) || !in.observers.Load().asksForRetries() {
+		return nil
+	}
+	sent := make(map[wire.TopicPartition][]uint64)
+	for i := range req.Batches {
+		if b := &req.Batches[i]; b.Header.ProducerID < 0 {
+			hashes, _ := hashRecords(b)
+			b.RepeatsRecords = in.unacknowledged.hasAny(hashes)
+			sent[partitionOf(b)] = hashes
+		}
+	}
+	return sent
 }

@@ -22,7 +22,7 @@ import (
 func anyRule() *rapid.Generator[Rule] {
 	return rapid.Custom(func(t *rapid.T) Rule {
 		r := Rule{
-			Action: rapid.SampledFrom([]Action{DelayOnly, Drop, Disconnect, Error, Throttle, Crash, Move, Kill, Pause, Outage, Lag}).Draw(t, "action"),
+			Action: rapid.SampledFrom([]Action{DelayOnly, Drop, Disconnect, Error, Throttle, Crash, Move, Kill, Pause, Outage, Lag, Observe}).Draw(t, "action"),
 			Phase:  rapid.SampledFrom([]Phase{Before, After}).Draw(t, "phase"),
 			API:    rapid.SampledFrom(wire.APIs()).Draw(t, "api").Key,
 			Nth:    1, Every: 1, Chance: 1,
@@ -61,6 +61,9 @@ func anyRule() *rapid.Generator[Rule] {
 		drawSchedule(t, &r)
 		if r.Action == Outage || r.Action == Lag {
 			r.Times = 1
+		}
+		if r.IsObserver() {
+			r.Delay, r.Nth, r.Every, r.For, r.Times, r.Chance = 0, 1, 1, 0, All, 1
 		}
 		r.Name = rapid.OneOf(rapid.Just(""), rapid.StringMatching(`[A-Za-z0-9._-]{0,19}[A-Za-z0-9_-]`)).Draw(t, "name")
 		return r

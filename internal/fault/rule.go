@@ -73,6 +73,8 @@ const (
 	Outage
 	// Lag returns no records for the matching partitions of each Fetch, for Rule.Lag or until Injector.Release is called.
 	Lag
+	// Observe only counts the matching requests, also those on which another rule fires.
+	Observe
 )
 
 // These actions can come before another one.
@@ -81,7 +83,7 @@ const (
 	holdWord  = "hold"
 )
 
-var actionWords = []string{Drop: "drop", Disconnect: "disconnect", Error: "error", Throttle: "throttle", Crash: "crash", Move: "move", Kill: "kill", Pause: "pause", Outage: "outage", Lag: "lag"}
+var actionWords = []string{Drop: "drop", Disconnect: "disconnect", Error: "error", Throttle: "throttle", Crash: "crash", Move: "move", Kill: "kill", Pause: "pause", Outage: "outage", Lag: "lag", Observe: "observe"}
 
 // String returns the action as a rule spells it, "" for DelayOnly.
 func (a Action) String() string { return wordOrNumber(actionWords, int(a)) }
@@ -142,7 +144,7 @@ type Rule struct {
 	Nth    int           // the first match to fire on; 1 by default
 	Every  int           // fire only on multiples of this match; 1 by default
 	For    time.Duration // fire only for this time after the first firing; 0 for no limit
-	Times  int           // how often to fire, or All; by default All with Every or For, else 1
+	Times  int           // how often to fire, or All; by default All with Every, For or Observe, else 1
 	Chance float64       // the probability of firing, 0 < Chance <= 1; 1 by default
 
 	Name string // "" for none

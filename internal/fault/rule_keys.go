@@ -216,7 +216,7 @@ func parseTimes(r *Rule, word string) (err error) {
 
 func writeTimes(r *Rule) string {
 	switch {
-	case r.Times == 0 || r.Times == defaultTimes(r.Every > 1 || r.For > 0):
+	case r.Times == 0 || r.Times == defaultTimes(r.Every > 1 || r.For > 0 || r.IsObserver()):
 		return ""
 	case r.Times == All:
 		return "all"

@@ -17,9 +17,9 @@ type Status struct {
 	Closest string `json:"closest,omitempty"`
 }
 
-// Report says why a rule never fired, in two or three lines. It is "" if the rule fired.
+// Report says why a rule never fired, in two or three lines. It is "" if the rule fired, or is an observer.
 func (s Status) Report() string {
-	if s.Fired > 0 {
+	if s.Fired > 0 || s.Rule.IsObserver() {
 		return ""
 	}
 	report := fmt.Sprintf("fault %q never fired\n  %s", s.Rule, s.NearMiss)

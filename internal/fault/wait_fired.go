@@ -6,7 +6,7 @@ import (
 )
 
 // Fired returns how often a rule has fired. The rule is given by its name or its text; "" counts all
-// rules. Equal rules count together. The error is ErrNoSuchRule.
+// rules but observers. Equal faults count together. The error is ErrNoSuchRule.
 func (in *Injector) Fired(nameOrRule string) (int, error) {
 	in.mu.Lock()
 	defer in.mu.Unlock()
@@ -22,7 +22,13 @@ func (in *Injector) firedLocked(nameOrRule string) (fired, limit int, err error)
 			return 0, 0, err
 		}
 	}
+	if like != nil && like.rule.IsObserver() {
+		return like.fired, All, nil // an equal observer has counted the same requests
+	}
 	for _, a := range in.rules {
+		if a.rule.IsObserver() {
+			continue
+		}
 		if like == nil || a.text == like.text {
 			fired += a.fired
 			limit += min(a.rule.Times, All-limit)

@@ -29,7 +29,7 @@ type suite struct {
 
 	// These are about the running test.
 	sources  map[string]ruleSource // by the text of a rule
-	defaults []fault.Rule          // the rules of the flags that it got for lack of its own
+	defaults []fault.Rule          // the rules of the flags that none of its own has replaced
 	strict   bool
 	scope    string // of its scenario
 
@@ -69,15 +69,24 @@ func (su *suite) beginTest(step web.ScenarioStep, c *server.Config, topics []bro
 	for _, flag := range undoneFlags(su.server.Config, c.Expected, topics) {
 		su.undone[flag] = true
 	}
-	if len(c.Rules) == 0 {
-		su.defaults = su.server.Config.Rules
-		su.sources = sourcesOf(su.defaults, fromFlags)
-		return su.defaults
+	for _, rule := range su.server.Config.Rules {
+		if !slices.ContainsFunc(c.Rules, func(own fault.Rule) bool { return replaces(own, rule) }) {
+			su.defaults = append(su.defaults, rule)
+		}
 	}
+	su.sources = sourcesOf(su.defaults, fromFlags)
 	if step.Scope == web.ClassScope {
-		su.sources = sourcesOf(c.Rules, fromClass)
+		maps.Copy(su.sources, sourcesOf(c.Rules, fromClass))
 	}
-	return c.Rules
+	return slices.Concat(su.defaults, c.Rules)
+}
+
+// replaces reports whether a rule of a test ends a rule of the flags.
+func replaces(own, shared fault.Rule) bool {
+	if shared.IsObserver() { // it disturbs no other rule, but a name or a text must mean one rule
+		return own.String() == shared.String() || own.Name != "" && own.Name == shared.Name
+	}
+	return !own.IsObserver() // the shared fault would fire in place of the test's own
 }
 
 // undoneFlags returns the flags of the start that do not hold with these expected numbers of records and these topics.
@@ -122,6 +131,9 @@ func (su *suite) recordRulesLocked() {
 		if su.sources[rule] == fromTest || before.Fired > 0 {
 			continue
 		}
+		if now.Rule.IsObserver() {
+			continue // a count of zero is no reason for a warning
+		}
 		if !known && len(su.shared) == fault.MaxRules {
 			continue
 		}
@@ -131,15 +143,20 @@ func (su *suite) recordRulesLocked() {
 	}
 }
 
-// BeforeOwnRule removes the default rules, which would fire in place of the test's own.
+// BeforeOwnRule removes the default rules that the test's own rule replaces.
 func (su *suite) BeforeOwnRule(own fault.Rule) {
 	su.mu.Lock()
 	defer su.mu.Unlock()
 	su.recordRulesLocked()
+	var kept []fault.Rule
 	for _, rule := range su.defaults {
-		su.server.Faults.Remove(rule.String()) //nolint:errcheck // the test may have removed it
+		if replaces(own, rule) {
+			su.server.Faults.Remove(rule.String()) //nolint:errcheck // the test may have removed it
+		} else {
+			kept = append(kept, rule)
+		}
 	}
-	su.defaults = nil
+	su.defaults = kept
 	delete(su.sources, own.String())
 }
 
@@ -162,7 +179,7 @@ func (su *suite) MayWriteNothing() bool {
 	if su.strict {
 		return false
 	}
-	rules := su.server.Faults.Status()
+	rules := slices.DeleteFunc(su.server.Faults.Status(), func(status fault.Status) bool { return status.Rule.IsObserver() })
 	has := func(source ruleSource) bool {
 		return slices.ContainsFunc(rules, func(status fault.Status) bool { return su.sources[status.Rule.String()] == source })
 	}

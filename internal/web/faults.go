@@ -21,8 +21,9 @@ type Rule struct {
 	Text        string `json:"rule"` // the rule in its canonical form
 	Description string `json:"description"`
 	Name        string `json:"name,omitempty"`
-	Seen        int    `json:"seen"`    // requests of its API
-	Matched     int    `json:"matched"` // of Seen, the requests that the rule matches
+	Observer    bool   `json:"observer,omitempty"` // it only counts requests, and is no fault
+	Seen        int    `json:"seen"`               // requests of its API
+	Matched     int    `json:"matched"`            // of Seen, the requests that the rule matches
 	Fired       int    `json:"fired"`
 	NoEffect    int    `json:"no_effect"` // times that it should have fired, but there was no response to change
 	Held        int    `json:"held"`      // requests and responses that wait until the rule is released
@@ -33,7 +34,7 @@ type Rule struct {
 
 func ruleOf(s fault.Status) Rule {
 	return Rule{
-		Text: s.Rule.String(), Description: s.Rule.Describe(), Name: s.Rule.Name,
+		Text: s.Rule.String(), Description: s.Rule.Describe(), Name: s.Rule.Name, Observer: s.Rule.IsObserver(),
 		Seen: s.Seen, Matched: s.Matched, Fired: s.Fired, NoEffect: s.NoEffect, Held: s.Held,
 		NearMiss: s.NearMiss, Closest: s.Closest,
 	}

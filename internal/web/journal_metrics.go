@@ -107,7 +107,8 @@ func (c *collector) Collect(to chan<- prometheus.Metric) {
 
 func (c *collector) sample() *sample {
 	counts := c.o.Journal.Counts()
-	s := &sample{topics: len(counts), rules: c.o.Faults.Status(), findings: c.findings()}
+	faults := slices.DeleteFunc(c.o.Faults.Status(), func(s fault.Status) bool { return s.Rule.IsObserver() })
+	s := &sample{topics: len(counts), rules: faults, findings: c.findings()}
 	for _, t := range counts {
 		s.add(&t)
 	}

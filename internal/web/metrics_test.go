@@ -92,6 +92,13 @@ func TestMetricsOfEqualRules(t *testing.T) {
 	})
 }
 
+func TestMetricsLeaveObserversOut(t *testing.T) {
+	h := newHarness(t)
+	h.addRule("observe before init_producer_id")
+	h.request(kmsg.NewPtrInitProducerIDRequest())
+	wantMetrics(t, h.scrape(), map[string]string{`fencepost_faults_fired_total{rule="observe before init_producer_id"}`: "", "fencepost_fault_rules": "0"})
+}
+
 func TestMetricsAfterReset(t *testing.T) {
 	h := newHarness(t)
 	h.produceExamples()

@@ -20,7 +20,8 @@ function ruleItem(r, i) {
       el("code", {}, r.rule),
       el("p", {}, r.description),
       same && el("p", { class: "near" }, "This rule is there twice. Each of the two fires."),
-      r.fired > 0 ? el("p", { class: "hint" }, `fired ${r.fired === 1 ? "once" : `${number(r.fired)} times`}, matched ${number(r.matched)} of ${plural(r.seen, "request")}`,
+      r.observer ? el("p", { class: "hint" }, `counted ${number(r.fired)} of ${plural(r.seen, "request")}`, r.closest && `; did you mean ${r.closest}?`)
+      : r.fired > 0 ? el("p", { class: "hint" }, `fired ${r.fired === 1 ? "once" : `${number(r.fired)} times`}, matched ${number(r.matched)} of ${plural(r.seen, "request")}`,
         r.no_effect > 0 && `, without effect ${r.no_effect}`, r.held > 0 && `, holds ${r.held}`)
         : el("p", { class: "near" }, "waits for its first match", r.seen > 0 && `: ${r.near_miss}`, r.closest && `; did you mean ${r.closest}?`)),
     r.held > 0 && button("Release", "release-rule", { id }, { "aria-label": `Release ${r.rule}` }),

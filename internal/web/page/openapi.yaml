@@ -249,14 +249,14 @@ paths:
                 misspelled:
                   value:
                     error: unknown action "disconect"
-                    want: drop, disconnect, error CODE, outage DURATION, lag DURATION, crash, move, kill, pause DURATION, throttle DURATION, delay DURATION or hold
+                    want: drop, disconnect, error CODE, outage DURATION, lag DURATION, crash, move, kill, pause DURATION, throttle DURATION, delay DURATION, hold or observe
                     suggestion: disconnect
                     syntax:
                       rule: disconect after produce
                       word: disconect
                       offset: 0
                       problem: unknown action "disconect"
-                      want: drop, disconnect, error CODE, outage DURATION, lag DURATION, crash, move, kill, pause DURATION, throttle DURATION, delay DURATION or hold
+                      want: drop, disconnect, error CODE, outage DURATION, lag DURATION, crash, move, kill, pause DURATION, throttle DURATION, delay DURATION, hold or observe
                       suggestion: disconnect
         "409":
           description: Another rule has this name, or there are too many rules.
@@ -886,6 +886,7 @@ components:
         rule: {type: string, description: The rule in its canonical form.}
         description: {type: string}
         name: {type: string}
+        observer: {type: boolean, description: "True for the action observe. Such a rule is no fault: fired is its number of matches, and may stay 0."}
         seen: {type: integer, minimum: 0, description: Requests of its API.}
         matched: {type: integer, minimum: 0, description: "Of them, those that the rule matches."}
         fired: {type: integer, minimum: 0}
@@ -947,7 +948,7 @@ components:
             Whether the state is exactly_once or at_least_once. With final=true also whether every fault rule fired, and whether anything
             was produced, unless the number of records was expected.
         warnings: {type: array, description: "With test=true, the warnings about a test that has passed.", items: {type: string}}
-        unfired: {type: array, description: "With final=true, the fault rules that never fired.", items: {$ref: "#/components/schemas/Rule"}}
+        unfired: {type: array, description: "With final=true, the fault rules that never fired, without observers.", items: {$ref: "#/components/schemas/Rule"}}
         text: {type: string, description: "All of this as the command prints it, for people."}
         seed: {type: integer, minimum: 0, description: The seed of the fault rules.}
         state: {$ref: "#/components/schemas/State"}

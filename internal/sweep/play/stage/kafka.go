@@ -124,11 +124,8 @@ func (k *Kafka) Arm(at trial.Point, a trial.Action) (Trap, error) {
 
 // Fired counts the user's rules, too.
 func (k *Kafka) Fired() int {
-	n := k.removed
-	for _, f := range k.Broker.Faults() {
-		n += f.Fired
-	}
-	return n
+	n, _ := k.Broker.Fired("") // only a name can be unknown
+	return k.removed + n
 }
 
 // Close implements Dependency.
