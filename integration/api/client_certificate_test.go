@@ -11,6 +11,7 @@ import (
 	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/server/listener/certificate"
 	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
+	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"go.uber.org/zap"
 	"go.uber.org/zap/zaptest/observer"
@@ -49,6 +50,24 @@ func presenting(b *fencepost.Broker, c *tls.Certificate) *tls.Config {
 	config := b.TLSConfig()
 	config.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return c, nil }
 	return config
+}
+
+// TestMutualTLS has the code of docs/security.md.
+func TestMutualTLS(t *testing.T) {
+	ca := newTestCA(t)
+	clientCAs, clientCertificate := ca.pool, *ca.client
+
+	b := kafkatest.RunT(t, kafkatest.TLSConfig(&tls.Config{ClientAuth: tls.RequireAndVerifyClientCert, ClientCAs: clientCAs}))
+	config := b.TLSConfig() // trusts the broker
+	config.Certificates = []tls.Certificate{clientCertificate}
+	client, err := kgo.NewClient(kgo.SeedBrokers(b.Addr()), kgo.DialTLSConfig(config))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer client.Close()
+	if err := client.Ping(t.Context()); err != nil {
+		t.Error(err)
+	}
 }
 
 func TestClientCertificate(t *testing.T) {

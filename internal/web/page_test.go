@@ -447,7 +447,9 @@ func testRules(t *testing.T, b *browser) {
 func testNearMiss(t *testing.T, b *browser) {
 	h := b.visit(t)
 	h.addRule("error 6 before produce topic=order")
+	h.addRule("observe before produce")
 	h.produce(batch{topic: "orders", producer: 1000, records: 1})
+	b.await(`document.querySelector("#rules li:last-child .hint")?.textContent === "counted 1 of 1 request"`)
 	b.await(`document.querySelector("#rules .near")?.textContent === 'waits for its first match: saw 1 produce request, 0 to "order": 1 to "orders"; did you mean topic=orders?'`)
 }
 
