@@ -104,6 +104,18 @@ var correctPrograms = []struct {
 	{"last-window", tier.Full, "a timer writes its last windows, later than the runs without faults wait", func(t *testing.T) {
 		sweepWhole(t, "last-window", bookings(t), withTables(t, "inventory.sql"))
 	}},
+	{"review", tier.Full, "it sends a payment to a review if the risk service fails, a status that other orders have without faults", func(t *testing.T) {
+		sweepWhole(t, "review", reviewFlags(t)...)
+	}},
+	{"last-writer", tier.Full, "a column names the topic that has last changed its row, which a repeated write changes", func(t *testing.T) {
+		sweepWhole(t, "last-writer", lastWriterFlags(t)...)
+	}},
+	{"holds", tier.Full, "a rejected row puts its account on hold, and the later records of that account wait for a replay", func(t *testing.T) {
+		sweepWhole(t, "holds", "--input=orders=../../internal/sweep/testdata/entries.jsonl", withTables(t, "on_purpose.sql"))
+	}},
+	{"patient-join", tier.Full, "after a restart it waits five minutes for a topic that has no records left", func(t *testing.T) {
+		sweepWhole(t, "patient-join", append(patientJoinFlags(t), "--timeout=30s")...)
+	}},
 }
 
 func TestCorrectPrograms(t *testing.T) {

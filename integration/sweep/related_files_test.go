@@ -58,7 +58,7 @@ func TestRelatedFinishedTopic(t *testing.T) {
 	for bug, outcome := range map[string]cell.Outcome{"needs-an-order": cell.Hung, "": cell.ExactlyOnce} {
 		t.Run(string(outcome), func(t *testing.T) {
 			t.Parallel()
-			r := sweepRelated(t, "order-view", bug, append(ordersAndPayments(t), "--only="+kill)...)
+			r := sweepRelated(t, "order-view", bug, append(ordersAndPayments(t), "--only="+kill, "--forbid=unproven")...)
 			if c := wantCell(t, r, kill, outcome); c.Breaks != (bug != "") {
 				t.Errorf("breaks is %v", c.Breaks)
 			}

@@ -43,7 +43,7 @@ func openSession(ctx context.Context, o Options) (s *session, err error) {
 		return nil, s.redacted(err)
 	}
 	if o.InOrder {
-		s.feeding.order = &spec.Order{}
+		s.feeding.order = &spec.Order{IsGiven: true}
 	}
 	warnings := stage.EnvWarnings(o.Env)
 	if program.RequestFile != nil {

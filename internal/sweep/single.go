@@ -45,7 +45,7 @@ func Single(ctx context.Context, o Options, start func(stage.Launch) (play.Broke
 		}
 	}
 	if o.InOrder {
-		s.spec = s.spec.InOrder(spec.Order{})
+		s.spec = s.spec.InOrder(spec.Order{IsGiven: true})
 	}
 	at := play.Setting{Spec: s.spec, Baseline: &baseline.Baseline{Spec: s.spec, Program: o.PresumedKind()}, Start: start, Stdout: stdout, Stderr: stderr}
 	var seen obstacles

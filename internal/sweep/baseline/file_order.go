@@ -66,11 +66,26 @@ func comparedParts(s compare.Sink) int {
 
 // OrderWithSameCells returns the order in which the usual cells hit the same records as in b, whose files are fed side by side.
 func (b *Baseline) OrderWithSameCells() *spec.Order {
-	order := &spec.Order{FirstHit: b.Profile.Leading}
+	order := &spec.Order{FirstHit: b.Profile.Leading, SideBySide: map[string][]string{}}
+	for _, s := range b.Reference.Sinks() {
+		order.SideBySide[s.Name] = slices.Concat(s.Values, s.Fields)
+	}
 	if len(b.Effective) > 0 {
 		order.Targets = []int{b.Target(1), b.Target(2)}
 	}
 	return order
+}
+
+// OwesToChosenOrder reports whether the field of a wrong value is compared only because the sweep has chosen an order for the input.
+func (b *Baseline) OwesToChosenOrder(d compare.Difference) bool {
+	order := b.Spec.Input.Order
+	if order == nil || order.IsGiven || d.Field == "" {
+		return false
+	}
+	if d.IsStatus {
+		return true
+	}
+	return order.SideBySide != nil && !slices.Contains(order.SideBySide[d.Sink], d.Field)
 }
 
 // UsuallyCommits reports whether the program commits an input record without faults.

@@ -106,6 +106,7 @@ type Subject struct {
 	Means      Kind         // Lost or Duplicated, if the amounts of the input explain the difference so
 	IsOwn      bool         // the field is in an output of the record; otherwise the record only fits the difference
 	IsVersion  bool         // the amount counts the steps by which the row has come to its status
+	IsStatus   bool         // the text is compared only because several records write its row in a fixed order
 	IsOfInput  bool         // see Links.IsOfInput
 	excess     *excessOfSum // nil unless the amount seems to have records twice
 }

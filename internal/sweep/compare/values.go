@@ -289,7 +289,9 @@ func (v *values) wrongValue(id string, run groups) (Subject, bool) {
 	for _, c := range v.statuses.columns {
 		want, _ := v.want.text(id, c)
 		if got, _ := run.text(id, c); v.statuses.isWrong(id, want, got) {
-			return v.wrongState(id, c, want, got), true
+			s := v.wrongState(id, c, want, got)
+			s.IsStatus = true
+			return s, true
 		}
 	}
 	return version, version.IsVersion

@@ -14,9 +14,18 @@ import (
 
 // These faults add a copy of an input record, with values that the database should reject.
 var (
-	unstorableFault  = copiedInputFault(cell.Unstorable, unstorable.WithBadTexts)
+	unstorableFault  = newUnstorableFault()
 	hugeNumbersFault = newHugeNumbersFault()
 )
+
+func newUnstorableFault() *Fault {
+	f := copiedInputFault(cell.Unstorable, unstorable.WithBadTexts)
+	f.CopiedIDs = func(b *baseline.Baseline) []string {
+		_, model := placeOfCopy(b)
+		return copyOf(b, model, unstorable.WithBadTexts).KeptIDs
+	}
+	return f
+}
 
 // newHugeNumbersFault returns a fault that runs only on request, because a correct program may act on such a number.
 // For example, it freezes an account at a huge amount, and then rightly skips the good records of that account.

@@ -140,6 +140,8 @@ type Fault struct {
 	Judge func(*recording.Recording, *baseline.Baseline) []judge.Problem
 	// Notes returns the notes of a run that Judge decides about. It may be nil.
 	Notes func(*recording.Recording, *baseline.Baseline) []note.Note
+	// CopiedIDs returns the values that the bad record has from an input record, and that may be ids. It may be nil.
+	CopiedIDs func(*baseline.Baseline) []string
 }
 
 // An AtRequest is the part of a Fault that differs if requests are the input.
@@ -230,7 +232,7 @@ func RulesOf(b *baseline.Baseline, c cell.Cell) *judge.Rules {
 	f := Of(c)
 	rules := &judge.Rules{Moment: MomentOf(c, CallOf(&b.Profile, c)), Class: f.Class, MayGiveUp: f.MayGiveUp, BlockNote: f.BlockNote}
 	if b.Program.KeepsRunning() { // for a program that ends, ended.Judge has the rules
-		rules.Aim, rules.Cause, rules.Judge, rules.Notes = f.Aim, f.Cause, f.Judge, f.Notes
+		rules.Aim, rules.Cause, rules.Judge, rules.Notes, rules.CopiedIDs = f.Aim, f.Cause, f.Judge, f.Notes, f.CopiedIDs
 		rules.IsLenient, rules.Breaks = f.IsLenient(c), f.Breaks
 	}
 	if isOfFurtherKind(c) && rules.Breaks == nil {

@@ -39,10 +39,7 @@ func problemsOfEnding(decision *Decision, r *recording.Recording, b *baseline.Ba
 	case r.Ending == recording.TimedOut && r.Failing != nil:
 		return []Problem{hungAtError(r)}
 	case r.Ending == recording.TimedOut && b.Profile.IsAtTopicEnd(r.Cell):
-		return []Problem{{
-			Outcome: cell.Hung, Breaks: true, Text: "the program did not finish after a restart at which one input topic had no records left: " + r.Detail,
-			Advice: "if it waits for a record of that topic, let it go on when it has read the topic to its end offset; if it only needs longer, raise --timeout",
-		}}
+		return []Problem{hungAtTopicEnd(b, r.Detail)}
 	case r.Ending == recording.TimedOut:
 		return []Problem{{Outcome: cell.Hung, Breaks: true, Text: "the program did not finish: " + r.Detail, Advice: "read its output; if it only needs longer, raise --timeout"}}
 	case r.Ending == recording.Stuck:

@@ -22,8 +22,9 @@ import (
 // A differenceGroup has the differences of one kind in one sink that have the same excuse.
 type differenceGroup struct {
 	compare.Finding
-	excuse *excuse // nil if they break a promise
-	hint   string  // names a flag that would excuse one of them, or ""
+	excuse   *excuse // nil if they break a promise
+	unproven string  // see Problem
+	hint     string  // names a flag that would excuse one of them, or ""
 }
 
 // groupByExcuse looks for an excuse for each difference in findings and fields, and groups the differences by kind, sink and excuse.
@@ -41,6 +42,7 @@ func groupByExcuse(r *recording.Recording, run *story.Run, b *baseline.Baseline,
 	}
 	ownTableExcuses, hints := ownTables(r, run, b, findings), hintsForFailures(differences)
 	asLate, repeats := lateExcuses(r, b), repeatCheck{r, run, b, map[string]missingWrites{}}
+	writes := writeCheck{r, run, b, map[string]baseline.WriteDiff{}}
 	excuses := make([]*excuse, len(differences))
 	for n, d := range differences {
 		x := evidence{Difference: d, mayRepeat: b.AllowsDuplicates(d.Sink), isRecounted: d.HasGrown()}
@@ -59,6 +61,9 @@ func groupByExcuse(r *recording.Recording, run *story.Run, b *baseline.Baseline,
 			differences[n] = repeats.correct(d)
 			excuses[n] = heldIn(differences[n].Holder)
 		}
+		if excuses[n] == nil && d.IsStatus {
+			excuses[n] = writes.asFallback(d, n)
+		}
 	}
 	gap := findGap(r, b.Spec, differences, excuses)
 	for n, d := range differences {
@@ -76,10 +81,14 @@ func groupByExcuse(r *recording.Recording, run *story.Run, b *baseline.Baseline,
 			continue
 		}
 
-		i := slices.IndexFunc(groups, func(g differenceGroup) bool { return g.Kind == d.Kind && g.Sink == d.Sink && isSameExcuse(g.excuse, e) })
+		group := differenceGroup{excuse: e}
+		if e == nil && writes.mayBeLastWriter(d, n) {
+			group.unproven = onlyInChosenOrder
+		}
+		i := slices.IndexFunc(groups, func(g differenceGroup) bool { return g.Kind == d.Kind && g.Sink == d.Sink && g.isJudgedLike(&group) })
 		if i < 0 {
 			i = len(groups)
-			groups = append(groups, differenceGroup{excuse: e})
+			groups = append(groups, group)
 			notes = append(notes, e.undoneNotes("a record", d.Sink)...)
 		}
 		groups[i].Add(d)
@@ -125,6 +134,10 @@ func asRetried(r *recording.Recording, b *baseline.Baseline, d compare.Differenc
 		return nil // the retry may not have done the work
 	}
 	return &excuse{why: "the program reads that topic itself, as a retry topic, and no output is missing"}
+}
+
+func (g *differenceGroup) isJudgedLike(other *differenceGroup) bool {
+	return isSameExcuse(g.excuse, other.excuse) && g.unproven == other.unproven
 }
 
 func isSameExcuse(a, b *excuse) bool {

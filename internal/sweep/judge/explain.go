@@ -55,7 +55,7 @@ func Explain(decision *Decision, r *recording.Recording, b *baseline.Baseline, f
 			continue
 		}
 		p := problemOf(e, why, decision.wait)
-		p.Breaks = g.excuse == nil
+		p.Breaks, p.Unproven = g.excuse == nil, g.unproven
 		p.AddReason(g.hint)
 		if why.Mark != "" {
 			cause.MarkCommit(decision.Events, e.Commit, why.Mark)

@@ -59,6 +59,12 @@ func judgeService(decision *Decision, r *recording.Recording, b *baseline.Baseli
 	if r.Accepted {
 		keepOnlyBlock(decision)
 	}
+	if b.Profile.IsAtTopicEnd(r.Cell) {
+		doubtAtTopicEnd(decision.Problems, b)
+	}
+	if rules.CopiedIDs != nil {
+		doubtAfterCopy(decision.Problems, b, rules.CopiedIDs(b))
+	}
 	if r.Cell.Fault == cell.Unstorable && len(decision.Problems) == 0 {
 		decision.Untried = append(decision.Untried, whyNotRejected(r, b)...)
 	}

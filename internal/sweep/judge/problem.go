@@ -44,6 +44,7 @@ type Problem struct {
 
 	Key             string           `json:"-"` // is equal for problems with one cause but no Mistake; "" to go by Cause and Advice
 	Warns           bool             `json:"-"` // it is a finding although it breaks nothing
+	Unproven        string           `json:"-"` // why a correct program may have it, too, or ""; it then breaks only with --forbid unproven
 	IsExempt        bool             `json:"-"` // from --forbid undecided, because the doubt comes only from a record that the sweep has added
 	Reach           cause.Reach      `json:"-"`
 	LeadsToRetry    bool             `json:"-"` // its advice does, see cause.WithFailureRule
@@ -62,6 +63,7 @@ type Problem struct {
 	beforeCause string         // Text without Cause; "" if it does not end with that
 
 	waitsIn       string // the transit sink in which its records still wait, or ""
+	awaitsInput   bool   // its records are not committed, and may be written when more input comes
 	hasAddedFault bool   // see Recording.AddedFault
 }
 

@@ -48,8 +48,10 @@ func resultLine(r *result.Result) string {
 	if slices.ContainsFunc(r.Cells, func(c result.CellResult) bool { return c.Outcome == cell.Blocked }) {
 		limits = append(limits, "a partition blocked by one record")
 	}
-	if slices.ContainsFunc(r.Notes, func(n note.Note) bool { return n.Name == cell.Lag }) {
-		limits = append(limits, "the note "+cell.Lag)
+	for _, name := range []string{cell.Lag, note.Unproven} {
+		if slices.ContainsFunc(r.Notes, func(n note.Note) bool { return n.Name == name }) {
+			limits = append(limits, "the note "+name)
+		}
 	}
 	if len(deselected(r)) > 0 {
 		limits = append(limits, "only some of the faults")

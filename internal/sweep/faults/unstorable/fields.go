@@ -45,6 +45,7 @@ type role int
 
 const (
 	fixed role = iota // the program may check it
+	enum              // a text without digits that has few values, such as "EUR" or "ada"
 	uuid
 	number
 	numberInText // such as "12.50" for a BigDecimal
@@ -73,8 +74,8 @@ func (f field) roleOf(name string, leaf any) role {
 		return number
 	case decimalPattern().MatchString(old):
 		return numberInText
-	case 2*distinct <= f.count && !strings.ContainsAny(old, "0123456789"): // an enum, such as "EUR"
-		return fixed
+	case 2*distinct <= f.count && !strings.ContainsAny(old, "0123456789"):
+		return enum
 	}
 	return freeText
 }
@@ -91,7 +92,7 @@ func (all fields) copy(model []byte, replace func(value) any) (c Copy) {
 	record := replaceLeaves(decode(model), "", func(path string, old any) (next any) {
 		v := value{old, all[path].roleOf(path[strings.LastIndex(path, ".")+1:], old), all[path]}
 		switch v.role {
-		case fixed:
+		case fixed, enum:
 			next = old
 		case uuid:
 			next = "fe000077" + fmt.Sprint(old)[8:24] + "fe0000fe0077" // the middle has its version
@@ -101,6 +102,9 @@ func (all fields) copy(model []byte, replace func(value) any) (c Copy) {
 		if next != old {
 			c.Changes = text.AppendNew(c.Changes, strings.TrimPrefix(path, ".")+"="+describe(next))
 			c.HasBadText = c.HasBadText || v.role == freeText
+		}
+		if next == old && v.role != fixed {
+			c.KeptIDs = append(c.KeptIDs, fmt.Sprint(old))
 		}
 		return next
 	})

@@ -2,6 +2,7 @@ package unstorable
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -52,6 +53,17 @@ func TestWithBadTexts(t *testing.T) {
 				t.Errorf("got  %s, %t\nwant %s, %t", got.Value, got.HasBadText, c.want, c.hasBadText)
 			}
 		})
+	}
+}
+
+func TestKeptIDs(t *testing.T) {
+	var records []string
+	for n := range 4 {
+		const format = `{"id":"o-%d","account":%d,"owner":%q,"type":%q,"version":1}`
+		records = append(records, fmt.Sprintf(format, n, 7001+n%2, []string{"ada", "bo"}[n%2], []string{"debit", "credit"}[n%2]))
+	}
+	if got := copyFirst(WithBadTexts, records, true).KeptIDs; !slices.Equal(got, []string{"7001", "ada"}) {
+		t.Errorf("got %q, want the account and its owner", got)
 	}
 }
 

@@ -61,6 +61,7 @@ const (
 	TopicOrder     = "topic-order"
 	Keys           = "keys"
 	LowCommit      = "low-commit"
+	Unproven       = "unproven" // see judge.Problem.Unproven
 
 	OriginalChanged = "original-changed"
 	UnixSocket      = "unix-socket"
@@ -73,7 +74,7 @@ func (n Note) IsAboutRealData() bool {
 }
 
 // Names lists the notes that can be forbidden. A new one belongs after AnyBlock.
-var Names = append(slices.Clip(loudNames), AnyBlock)
+var Names = append(slices.Clip(loudNames), AnyBlock, Unproven)
 
 // HasQuietName reports whether a note is Quiet wherever it comes from.
 func HasQuietName(n Note) bool { return !slices.Contains(loudNames, n.Name) }

@@ -19,6 +19,11 @@ type Order struct {
 	Targets []int
 	// GroupsByID puts the records of a topic into one partition if they have no key and share an id.
 	GroupsByID bool
+
+	// IsGiven says that the user has asked for the order, with --in-order.
+	IsGiven bool
+	// SideBySide has the fields of each sink that are compared without the order. It is nil if the runs without faults disagree then.
+	SideBySide map[string][]string
 }
 
 // InOrder returns the same program with each input file whole before the next. The records in o are those of s.

@@ -60,7 +60,7 @@ type Excuses struct {
 	Skipped []string // the patterns of the cells that the user leaves out
 	Known   []Bug    // of an earlier report
 
-	Forbidden []string // the values of --forbid, see Fault.OnlyWarns
+	Forbidden []string // the values of --forbid, see Fault.OnlyWarns and Problem.Unproven
 }
 
 // Judge decides whether a run breaks its cell, and why. It has no clock and no I/O.
@@ -83,6 +83,9 @@ func Judge(r *recording.Recording, b *baseline.Baseline, excused Excuses) CellRe
 		excused.Allowed = allowancesFor(&b.Profile, r.Cell, excused.Allowed)
 	}
 	excused.Allowed = ended.AllowancesOf(r.Cell, excused.Allowed, excused.Skipped)
+	if !slices.Contains(excused.Forbidden, note.Unproven) {
+		c.warnOfUnproven(excused.Allowed)
+	}
 	c.conclude(excused)
 	c.bugsOfRuns = c.bugs()
 	return c

@@ -15,7 +15,7 @@ import (
 type Repeat struct {
 	Only           []string // the patterns of its cells, beginning with that of the first cell of the finding
 	ForbidsBlocked bool
-	ForbidsFaults  []string // that only warn unless they are forbidden
+	ForbidsFaults  []string // that only warn unless they are forbidden, and note.Unproven
 }
 
 // Forbidden returns the values of --forbid.
@@ -33,6 +33,9 @@ func (r *Result) RepeatOf(f *Finding) Repeat {
 		repeat.Only = text.AppendNew(repeat.Only, cell.AtAnyCall(f.plainestFor(s).Cell))
 		if faults.Of(s.cell.Cell).OnlyWarns {
 			repeat.ForbidsFaults = text.AppendNew(repeat.ForbidsFaults, s.cell.Fault)
+		}
+		if s.Unproven != "" {
+			repeat.ForbidsFaults = text.AppendNew(repeat.ForbidsFaults, note.Unproven)
 		}
 	}
 	repeat.ForbidsBlocked = f.Outcome == cell.Blocked

@@ -35,7 +35,7 @@ func (c *CellResult) IsConfirmed() bool {
 // HasDamage reports whether a bug of a cell is in its outputs.
 func (c *CellResult) HasDamage() bool {
 	return slices.ContainsFunc(c.Problems, func(p judge.Problem) bool {
-		counts := p.IsBug() || c.onlyWarns && p.Warns
+		counts := p.IsBug() || c.hasNoteOf(p)
 		return counts && harmOf(&p) != ""
 	})
 }

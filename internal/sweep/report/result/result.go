@@ -169,7 +169,7 @@ func (r *Result) Conclude(b *baseline.Baseline, left []trial.Untried, forbidden 
 	}
 	all = append(all, b.Notes...)
 	var strict []CellResult
-	var allowed []note.Note // whatever the user forbids, apart from a block
+	var allowed []note.Note // whatever the user forbids, apart from a block and what is unproven
 	var warnings []note.Note
 	for _, c := range r.Cells {
 		switch notes := c.notesForResult(); {
@@ -190,7 +190,7 @@ func (r *Result) Conclude(b *baseline.Baseline, left []trial.Untried, forbidden 
 	}
 	r.addNotes(all, forbidden)
 	for i := range allowed {
-		allowed[i].IsExempt = !allowed[i].IsBlock()
+		allowed[i].IsExempt = !allowed[i].IsBlock() && allowed[i].Name != note.Unproven
 	}
 	r.addNotes(slices.Concat(allowed, warnings), forbidden)
 	for i := range r.Cells {

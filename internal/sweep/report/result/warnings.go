@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/fencepostmq/fencepost/internal/ended"
+	"github.com/fencepostmq/fencepost/internal/sweep/compare/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/faults"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/note"
@@ -22,24 +23,39 @@ func (c *CellResult) warnOnly(allowed []ended.Allowance) {
 	for i := range c.Problems {
 		p := &c.Problems[i]
 		if p.Breaks && !allowsProblem(allowed, c.Cell, p) {
-			c.notes = append(c.notes, c.noteOf(p))
+			c.notes = append(c.notes, c.noteOf(c.Fault, p))
 			p.Warns = true
 		}
 		p.Breaks = false
 	}
 }
 
-// HasNote reports whether a cell only warns, and has found something that its note tells.
-func (c *CellResult) HasNote() bool {
-	return c.onlyWarns && slices.ContainsFunc(c.Problems, func(p judge.Problem) bool { return p.Warns })
+// warnOfUnproven turns each problem that a correct program may have, too, into a warning with a note.
+func (c *CellResult) warnOfUnproven(allowed []ended.Allowance) {
+	for i := range c.Problems {
+		p := &c.Problems[i]
+		if p.Unproven == "" || !p.Breaks || allowsProblem(allowed, c.Cell, p) {
+			continue
+		}
+		p.Breaks, p.Warns = false, true
+		p.Evidence = phrase.JoinClauses(p.Evidence, "this only warns, because "+p.Unproven)
+		c.notes = append(c.notes, c.noteOf(note.Unproven, p))
+	}
 }
 
-func (c *CellResult) noteOf(p *judge.Problem) note.Note {
+// HasNote reports whether a cell has found something that only warns, and that its note tells.
+func (c *CellResult) HasNote() bool { return slices.ContainsFunc(c.Problems, c.hasNoteOf) }
+
+func (c *CellResult) hasNoteOf(p judge.Problem) bool {
+	return p.Warns && (c.onlyWarns || p.Unproven != "")
+}
+
+func (c *CellResult) noteOf(name string, p *judge.Problem) note.Note {
 	text := string(p.Outcome) + " when " + c.When() + ": " + cmp.Or(p.Text, "see the cell "+c.Name())
 	if p.Advice != "" {
 		text += "; to do: " + p.Advice
 	}
-	return note.Note{Name: c.Fault, Text: text, Brief: string(p.Outcome) + " when " + c.WhenBriefly() + "; see the warning"}
+	return note.Note{Name: name, Text: text, Brief: string(p.Outcome) + " when " + c.WhenBriefly() + "; see the warning"}
 }
 
 // notesForResult returns the notes of a cell, which are Quiet if its fault asks for that.
