@@ -40,6 +40,9 @@ const (
 // Broker is [kafkatest.Broker].
 type Broker = kafkatest.Broker
 
+// Call is [kafkatest.Call].
+type Call = kafkatest.Call
+
 // ClusterStatus is [kafkatest.ClusterStatus].
 type ClusterStatus = kafkatest.ClusterStatus
 

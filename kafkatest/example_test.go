@@ -1,12 +1,16 @@
 package kafkatest_test
 
 import (
+	"context"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/fencepostmq/fencepost/kafkatest"
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // README.md and docs/go-test.md show this test.
@@ -41,6 +45,32 @@ func TestFailover(t *testing.T) {
 	}
 	if err := producer.ProduceSync(t.Context(), kgo.StringRecord("order 1")).FirstErr(); err != nil {
 		t.Fatal(err)
+	}
+	b.CheckExactlyOnce(t, "orders")
+}
+
+// docs/go-test.md shows a part of this test.
+func TestErrorAfterAppend(t *testing.T) {
+	b := kafkatest.RunT(t, kafkatest.Topic("orders", 1))
+	var requests atomic.Int32
+	b.Intercept(func(_ context.Context, call *kafkatest.Call) (kmsg.Response, error) {
+		resp, err := call.Next() // the broker stores the batch
+		if produce, ok := resp.(*kmsg.ProduceResponse); ok && requests.Add(1) == 1 {
+			produce.Topics[0].Partitions[0].ErrorCode = kerr.RequestTimedOut.Code
+		}
+		return resp, err
+	})
+
+	producer, err := kgo.NewClient(kgo.SeedBrokers(b.Addr()), kgo.DefaultProduceTopic("orders"), kgo.MetadataMinAge(10*time.Millisecond))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer producer.Close()
+	if err := producer.ProduceSync(t.Context(), kgo.StringRecord("order 1")).FirstErr(); err != nil {
+		t.Fatal(err)
+	}
+	if requests.Load() != 2 {
+		t.Errorf("got %d Produce requests, want 2", requests.Load())
 	}
 	b.CheckExactlyOnce(t, "orders")
 }

@@ -60,8 +60,8 @@ type ListenError = listener.ListenError
 func (b *Broker) Seed() uint64 { return b.server.Config.Seed }
 
 // Close stops the broker within a second. Requests that are running get a response. Close may
-// be called more than once.
+// be called more than once. It returns an error only if a function of Intercept has panicked or returned an invalid response.
 func (b *Broker) Close() error {
 	b.server.Close()
-	return nil
+	return b.server.Intercept.Err()
 }

@@ -32,7 +32,9 @@ func RunT(t TB, options ...Option) *Broker {
 	}
 	t.Cleanup(func() {
 		t.Helper()
-		b.Close()
+		if err := b.Close(); err != nil {
+			t.Errorf("fencepost: %v", err)
+		}
 		if s, ok := t.(interface{ Skipped() bool }); ok && s.Skipped() {
 			return
 		}

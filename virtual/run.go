@@ -83,7 +83,9 @@ func (r run) record() (*result, error) {
 			return nil, err
 		}
 	}
-	b.Close()
+	if err := b.Close(); err != nil {
+		return nil, err
+	}
 	played.verdict, err = b.Verdict(context.Background(), kafkatest.Query{Final: true})
 	return played, err
 }

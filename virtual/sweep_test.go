@@ -10,6 +10,7 @@ import (
 
 	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 var (
@@ -162,6 +163,11 @@ var sweeps = map[string]struct {
 		want: []string{"falsely acknowledged: ", `value "order 1" is not stored, although the program has reported it as written`},
 	},
 
+	"intercepted": {produce: intercepted((*kafkatest.Call).Next), passes: true, want: []string{"3 retries recognized"}},
+	"intercepted wrongly": {
+		produce: intercepted(func(*kafkatest.Call) (kmsg.Response, error) { return &kmsg.FetchResponse{}, nil }), want: []string{"Intercept returned a *kmsg.FetchResponse"},
+	},
+
 	"real time, no idempotence": {
 		produce: overTCP(kgo.DisableIdempotentWrite()), option: RealTime(0), cell: "produce/after/disconnect/last", want: []string{`duplicated: with the fault "disconnect after produce`},
 	},
@@ -181,6 +187,14 @@ var sweeps = map[string]struct {
 	"no record":     {produce: func(context.Context, *kafkatest.Broker) error { return nil }, want: []string{"produced nothing"}},
 	"no cell":       {produce: threeOrders(sendOnce), only: []string{"dorp"}, want: []string{"leave no cell"}},
 	"a port":        {produce: threeOrders(sendOnce), broker: []kafkatest.Option{kafkatest.Listen("127.0.0.1:0")}, want: []string{"uses the network"}},
+}
+
+// intercepted returns a correct producer whose requests pass through f.
+func intercepted(f func(*kafkatest.Call) (kmsg.Response, error)) producer {
+	return func(ctx context.Context, b *kafkatest.Broker) error {
+		b.Intercept(func(_ context.Context, call *kafkatest.Call) (kmsg.Response, error) { return f(call) })
+		return sendThree(ctx, b, sendOnce, kgo.Dialer(b.Dial), kgo.AlwaysRetryEOF())
+	}
 }
 
 // TestSweep runs each sweep in a process of its own, because most have to fail their test.

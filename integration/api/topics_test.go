@@ -65,6 +65,13 @@ func TestCrashLose(t *testing.T) {
 		wantKeys(t, b, "0:o-0 1:o-2")
 		wantVerdict(t, b, "is not exactly once", "o-1", rule, "acks=all")
 	})
+	t.Run("acks=1, through a function of Intercept", func(t *testing.T) {
+		b := start(t)
+		b.Intercept(passOn)
+		produce(t, newClient(t, b, acks1...), 0, 3)
+		wantKeys(t, b, "0:o-0 1:o-2")
+		wantVerdict(t, b, "the leader crashed before a follower had the batch", rule)
+	})
 	t.Run("acks=all", func(t *testing.T) {
 		b := start(t)
 		produce(t, newClient(t, b), 0, 3)

@@ -15,6 +15,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/server/backend"
 	"github.com/fencepostmq/fencepost/internal/server/client"
 	"github.com/fencepostmq/fencepost/internal/server/count"
+	"github.com/fencepostmq/fencepost/internal/server/intercept"
 	"github.com/fencepostmq/fencepost/internal/server/listener"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/fencepostmq/fencepost/internal/verdict/journal"
@@ -32,6 +33,7 @@ type Server struct {
 	Journal   *journal.Journal
 	Usage     Usage
 	Positions *admin.Positions
+	Intercept *intercept.Handler
 	Counter   *count.Counter
 	Tracer    Tracer // or nil
 	Faults    *fault.Injector
@@ -73,7 +75,8 @@ func New(c *Config) (_ *Server, err error) {
 	if c.Counts {
 		s.Counter.Enable()
 	}
-	s.Positions = admin.NewPositions(s.Counter)
+	s.Intercept = intercept.New(s.Counter, s.Backend.TopicName)
+	s.Positions = admin.NewPositions(s.Intercept)
 	handler = s.Usage.observe(s.Positions)
 	if memory, err := s.Backend.Memory("a restart"); err == nil { // a real cluster keeps its ids
 		handler = memory.NoticeUnknownIDs(handler)
@@ -94,6 +97,11 @@ func New(c *Config) (_ *Server, err error) {
 	s.Wire = wire.NewServer(s.Journal, s.Backend.TopicName, c.Log)
 	s.Wire.Limits = c.Limits
 	s.Backend.Attach(s.Journal, s.Wire, s.Faults)
+	if mayPipeline := s.Wire.MayPipeline; mayPipeline != nil {
+		s.Wire.MayPipeline = func(api int16, node int32, client string) bool {
+			return !s.Intercept.IsUsed() && mayPipeline(api, node, client)
+		}
+	}
 	s.Host.Attach(s.Backend, s.Wire, s.Journal)
 	s.Client = &client.Client{Backend: s.Backend, Positions: s.Positions, ReadBack: s.Journal.ReadBack}
 	s.SuitClients(c)

@@ -53,6 +53,21 @@ func (c *Conn) Wait(ctx context.Context, d time.Duration) {
 	}
 }
 
+// Await is like Wait, but waits until done ends, also if the connection ends before. It calls closed if the client closes the
+// connection meanwhile. Afterwards an expensive request has its slot again.
+func (c *Conn) Await(done context.Context, closed func()) {
+	c.Flush()
+	if c.conn != nil && done.Err() == nil {
+		c.in.readUntil(done, time.Time{})
+	}
+	if !c.ClosedDuringWait().IsZero() {
+		closed()
+	}
+	<-done.Done()
+	c.memory.clearStall()
+	c.acquireSlot(c.request.Body)
+}
+
 // EndUpstream closes the connection after its current request, because the cluster behind the gateway has closed
 // its own. Any goroutine may call it.
 func (c *Conn) EndUpstream() {

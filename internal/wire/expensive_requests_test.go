@@ -35,6 +35,29 @@ func TestExpensiveRequests(t *testing.T) {
 			}
 		})
 	})
+	t.Run("those that have waited in Await count again", func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
+			var running atomic.Int64
+			waiting, endWait := context.WithCancel(t.Context())
+			release := make(chan struct{})
+			s := newTestServer(t, func(_ context.Context, req *Request) Reply {
+				req.Conn.Await(waiting, func() {})
+				running.Add(1)
+				<-release
+				return replyWith(req.Body.ResponseKind())
+			})
+			for range 3 * MaxExpensiveRequests {
+				s.connect().send(metadataFrames(1, 2))
+			}
+			synctest.Wait()
+			endWait()
+			synctest.Wait()
+			if n := running.Load(); n != MaxExpensiveRequests {
+				t.Errorf("%d are handled at a time, want %d", n, MaxExpensiveRequests)
+			}
+			close(release)
+		})
+	})
 	t.Run("those that wait do not count", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			release := make(chan struct{})

@@ -24,7 +24,7 @@ type mark struct {
 	estimated bool // some bytes arrived later, when there were maxMarks
 }
 
-// readUntil reads ahead until end, until the queue is full, or until the client closes the connection.
+// readUntil reads ahead until end unless that is zero, until ctx ends, until the queue is full, or until the client closes the connection.
 func (r *frameReader) readUntil(ctx context.Context, end time.Time) {
 	r.deadline.want, r.deadline.current = end, end
 	r.conn.SetReadDeadline(end) //nolint:errcheck // then Peek fails

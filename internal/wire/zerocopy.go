@@ -48,6 +48,18 @@ func (c *Conn) AttachRecords(first []byte, rest [][]byte) bool {
 	return true
 }
 
+// AppendAttached completes the records in a copy of the coming Fetch response. It appends those that the original has in other memory.
+func (c *Conn) AppendAttached(copied, original *kmsg.FetchResponse) {
+	for i := range original.Topics {
+		for j := range original.Topics[i].Partitions {
+			records := &copied.Topics[i].Partitions[j].RecordBatches
+			for _, more := range c.out.attached[unsafe.SliceData(original.Topics[i].Partitions[j].RecordBatches)] {
+				*records = append(*records, more...)
+			}
+		}
+	}
+}
+
 // releaseAttached forgets the records of a response that has been encoded or dropped.
 func (w *responseWriter) releaseAttached() {
 	if len(w.attached) > maxKeptZeroCopy {

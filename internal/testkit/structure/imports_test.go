@@ -112,6 +112,7 @@ var allowedImports = map[string][]string{
 	"internal/server/listener":    {"internal/server/backend", "internal/server/listener/certificate", "internal/cluster", "internal/fault", "internal/verdict/journal", "internal/wire/sasl", "internal/wire"},
 	"internal/optional":           {"kafkatest", "internal/broker", "internal/broker/config", "internal/fault", "internal/scenario", "internal/schema", "internal/server", "internal/server/listener", "internal/web"},
 	"internal/server/count":       {"internal/wire"},
+	"internal/server/intercept":   {"internal/verdict/check", "internal/wire"},
 	"internal/server/client":      {"internal/admin", "internal/server/backend", "internal/broker/config", "internal/readback", "internal/recordbatch"},
 
 	"":              {"kafkatest", anyInternal},

@@ -15,8 +15,8 @@ import (
 var errThinned = errors.New("records of the topic were removed")
 
 // lossOf returns whether a batch was acknowledged although its leader did not keep it.
-func lossOf(e *Event) facts.Loss {
-	if e.Result.Outcome == Rejected && e.Response.Confirmed() {
+func (r *request) lossOf(e *Event) facts.Loss {
+	if r.crashed && e.Result.Outcome == Rejected && e.Response.Confirmed() {
 		return facts.Unreplicated
 	}
 	return facts.NoLoss

@@ -32,6 +32,7 @@ type request struct {
 	status      ResponseStatus
 	responded   time.Time
 	late        bool   // the client may have given up before
+	crashed     bool   // its broker has crashed
 	undisturbed bool   // no fault rule has delayed it or an earlier response
 	slowRule    string // that delayed or dropped the response, or an earlier one
 }

@@ -56,6 +56,7 @@ func (d *deliveries) finishLater(ctx context.Context, wait func() wire.Reply, fi
 
 func (d *deliveries) finish(ctx context.Context, reply *wire.Reply) {
 	d.setResponse(ctx, d.acks, reply)
+	d.crashed = reply.Reason == wire.ReasonCrash
 	if reply.FindResult != nil {
 		d.judgeLater(*reply)
 	} else {
@@ -339,7 +340,7 @@ func (r *request) deliveryOf(p *partition, b *wire.Batch, e *Event) facts.Delive
 	return facts.Delivery{
 		Exchange: r.exchange(&e.Response, cmp.Or(e.rule(), r.slowRule)), Partition: p.ledger.Partition,
 		Producer: facts.Producer{ID: e.ProducerID, Epoch: e.Epoch}, TxnID: r.txnIDOf(b),
-		Sequence: e.FirstSequence, Count: e.Records, Offset: e.Result.BaseOffset, Recognized: e.Result.Outcome == Duplicate, Loss: lossOf(e),
+		Sequence: e.FirstSequence, Count: e.Records, Offset: e.Result.BaseOffset, Recognized: e.Result.Outcome == Duplicate, Loss: r.lossOf(e),
 	}
 }
 
