@@ -42,6 +42,23 @@ func TestInterceptBlocks(t *testing.T) {
 		}
 		b.wantStored(blocked)
 	})
+	t.Run("the verdict names a function for which the client did not wait", func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
+			broker := kafkatest.RunT(t, kafkatest.InMemory(), kafkatest.Topic("orders", 1))
+			b := intercepted{broker, t, broker.Dial}
+			b.onProduce(func(call *kafkatest.Call) (kmsg.Response, error) {
+				resp, err := call.Next()
+				<-time.After(time.Minute)
+				return resp, err
+			})
+			produce(t, b.client(acks1...), 0, 1)
+			<-time.After(time.Minute)
+			wantVerdict(t, broker, "duplicated", `caused by "Intercept"`)
+		})
+	})
+}
+
+func TestInterceptContext(t *testing.T) {
 	for name, end := range map[string]func(intercepted, rawClient){
 		"the client closes":  func(_ intercepted, c rawClient) { c.Close() },
 		"the broker closes":  func(b intercepted, _ rawClient) { noError(b.t, b.Close()) },
@@ -86,20 +103,6 @@ func TestInterceptBlocks(t *testing.T) {
 		if close(release); <-errs == nil {
 			t.Error("Next works after Close")
 		}
-	})
-	t.Run("the verdict names a function for which the client did not wait", func(t *testing.T) {
-		synctest.Test(t, func(t *testing.T) {
-			broker := kafkatest.RunT(t, kafkatest.InMemory(), kafkatest.Topic("orders", 1))
-			b := intercepted{broker, t, broker.Dial}
-			b.onProduce(func(call *kafkatest.Call) (kmsg.Response, error) {
-				resp, err := call.Next()
-				<-time.After(time.Minute)
-				return resp, err
-			})
-			produce(t, b.client(acks1...), 0, 1)
-			<-time.After(time.Minute)
-			wantVerdict(t, broker, "duplicated", `caused by "Intercept"`)
-		})
 	})
 }
 

@@ -187,6 +187,9 @@ func TestIntercept(t *testing.T) {
 		wantVerdict(t, b.Broker, "duplicated", `caused by "Intercept"`)
 		noError(t, b.Close())
 	})
+}
+
+func TestInterceptLifetimes(t *testing.T) {
 	inEachMode(t, "Next works once", func(t *testing.T, b intercepted) {
 		kept := make(chan *kafkatest.Call, 1)
 		b.onProduce(func(call *kafkatest.Call) (kmsg.Response, error) {
