@@ -1,11 +1,13 @@
 package api
 
 import (
+	"errors"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/fencepostmq/fencepost"
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
@@ -29,6 +31,22 @@ func TestInMemoryCompression(t *testing.T) {
 				})
 			})
 		}
+	}
+}
+
+// docs/kfake.md has this difference, and its remedy.
+func TestTodayInVirtualTime(t *testing.T) {
+	today := time.Now()
+	for config, want := range map[string]error{
+		"num.partitions=1": kerr.InvalidTimestamp,
+		"log.message.timestamp.after.max.ms=9223372036854775807": nil,
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			b := fencepost.RunT(t, fencepost.InMemory(), fencepost.Topic("orders", 1), fencepost.BrokerConfig(config))
+			if err := pipedClient(t, b).ProduceSync(t.Context(), &kgo.Record{Timestamp: today}).FirstErr(); !errors.Is(err, want) {
+				t.Errorf("with %s: got %v, want %v", config, err, want)
+			}
+		})
 	}
 }
 
