@@ -15,6 +15,7 @@ import (
 	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
 	"github.com/fencepostmq/fencepost/internal/verdict"
+	"github.com/fencepostmq/fencepost/internal/wire"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
@@ -22,6 +23,7 @@ import (
 const parallelTests = 20
 
 func TestMain(m *testing.M) {
+	wire.OverwriteRequests.Store(true)
 	if spec := os.Getenv(chaosEnv); spec != "" {
 		os.Exit(chaosMain(spec))
 	}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
+	"github.com/fencepostmq/fencepost/internal/wire"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"go.uber.org/goleak"
@@ -22,6 +23,7 @@ import (
 const parallelTests = "6"
 
 func TestMain(m *testing.M) {
+	wire.OverwriteRequests.Store(true)
 	flag.Set("test.parallel", parallelTests) //nolint:errcheck // flag.Parse may change it
 	goleak.VerifyTestMain(m)
 }

@@ -5,6 +5,7 @@ import (
 	"os"
 	"testing"
 
+	"github.com/fencepostmq/fencepost/internal/wire"
 	"go.uber.org/goleak"
 )
 
@@ -16,6 +17,7 @@ const parallelClients = "6"
 const franzGoEnv = "FENCEPOST_FRANZ_GO"
 
 func TestMain(m *testing.M) {
+	wire.OverwriteRequests.Store(true)
 	if os.Getenv(franzGoEnv) != "" {
 		os.Exit(franzGo(os.Args[1:]))
 	}

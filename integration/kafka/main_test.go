@@ -28,6 +28,7 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/internal/wire"
 	"go.uber.org/goleak"
 )
 
@@ -52,6 +53,7 @@ const (
 const parallelScripts = "8"
 
 func TestMain(m *testing.M) {
+	wire.OverwriteRequests.Store(true)
 	flag.Set("test.parallel", parallelScripts) //nolint:errcheck // flag.Parse may change it
 	flag.Parse()
 	code := m.Run()

@@ -16,6 +16,7 @@ import (
 
 // BenchmarkProduce produces idempotent batches over one TCP connection with acks=all.
 func BenchmarkProduce(b *testing.B) {
+	defer wire.OverwriteRequests.Store(wire.OverwriteRequests.Swap(false))
 	for _, size := range []struct{ records, bytes int }{{100, 1000}, {1, 100}} {
 		for _, inFlight := range []int{1, 5} {
 			b.Run(fmt.Sprintf("%dx%dB/%d in flight", size.records, size.bytes, inFlight), func(b *testing.B) {

@@ -19,7 +19,10 @@ import (
 	"go.uber.org/zap"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) {
+	wire.OverwriteRequests.Store(true)
+	goleak.VerifyTestMain(m)
+}
 
 // A testBroker is a broker with a server. Its clients connect through pipes.
 type testBroker struct {

@@ -1,6 +1,10 @@
 package broker
 
 import (
+	"crypto/pbkdf2"
+	"crypto/sha256"
+	"crypto/sha512"
+	"hash"
 	"strconv"
 	"testing"
 	"time"
@@ -8,6 +12,8 @@ import (
 	"github.com/fencepostmq/fencepost/internal/wire"
 	"github.com/fencepostmq/fencepost/internal/wire/sasl"
 	"github.com/twmb/franz-go/pkg/kmsg"
+	kgosasl "github.com/twmb/franz-go/pkg/sasl"
+	"github.com/twmb/franz-go/pkg/sasl/scram"
 )
 
 // connectSASL connects to a listener that lets in user "app" with the password "secret" for a minute.
@@ -96,6 +102,47 @@ func alterScramRequest(changes ...scramChange) *kmsg.AlterUserSCRAMCredentialsRe
 		})
 	}
 	return req
+}
+
+func TestScramUserLogsIn(t *testing.T) {
+	for name, c := range map[string]struct {
+		mechanism func(scram.Auth) kgosasl.Mechanism
+		hash      func() hash.Hash
+	}{
+		"SCRAM-SHA-256": {scram.Auth.AsSha256Mechanism, sha256.New},
+		"SCRAM-SHA-512": {scram.Auth.AsSha512Mechanism, sha512.New},
+	} {
+		t.Run(name, func(t *testing.T) {
+			users := sasl.NewUsers()
+			b := startBroker(t, Options{Users: users})
+			req := alterScramRequest(scramChange{"billing", scramTypes[name], minIterations})
+			user := &req.Upsertions[0]
+			var err error
+			if user.SaltedPassword, err = pbkdf2.Key(c.hash, "secret", user.Salt, minIterations, c.hash().Size()); err != nil {
+				t.Fatal(err)
+			}
+			wantCode(t, b.connect().do(req).(*kmsg.AlterUserSCRAMCredentialsResponse).Results[0].ErrorCode, "NONE")
+
+			b.connectVia(wire.AdvertisedAddr{Node: 1, Users: users}).logIn(c.mechanism(scram.Auth{User: "billing", Pass: "secret"}))
+		})
+	}
+}
+
+// logIn ends the test unless the broker and the mechanism accept each other's messages.
+func (c *client) logIn(mechanism kgosasl.Mechanism) {
+	c.t.Helper()
+	wantCode(c.t, c.saslHandshake(mechanism.Name()).ErrorCode, "NONE")
+	session, token, err := mechanism.Authenticate(c.t.Context(), "")
+	for done := false; !done && err == nil; {
+		resp := c.do(&kmsg.SASLAuthenticateRequest{Version: 2, SASLAuthBytes: token}).(*kmsg.SASLAuthenticateResponse)
+		if resp.ErrorCode != 0 {
+			c.t.Fatalf("logging in: %s", codeName(resp.ErrorCode))
+		}
+		done, token, err = session.Challenge(resp.SASLAuthBytes)
+	}
+	if err != nil {
+		c.t.Fatalf("logging in: %v", err)
+	}
 }
 
 func TestScramCredentials(t *testing.T) {

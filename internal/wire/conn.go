@@ -22,6 +22,7 @@ func (c *Conn) serveRequests() *failure {
 		if f := c.handle(frame); f != nil {
 			return f
 		}
+		c.in.overwrite()
 		if f := c.writeResponses(len(frame)); f != nil {
 			return f
 		}

@@ -29,7 +29,7 @@ func (f HandlerFunc) Handle(ctx context.Context, req *Request) Reply { return f(
 // A Request is a decoded request of a client.
 //
 // It is valid until the outermost Handler returns, or until Reply.Later returns if that is set, because the connection reuses its memory.
-// The byte slices in Body and Batches alias the read buffer; see TakeBuffer. Strings may be
+// The byte slices in Body and Batches alias the read buffer; see TakeBuffer and OverwriteRequests. Strings may be
 // kept.
 type Request struct {
 	Conn     *Conn        // never nil

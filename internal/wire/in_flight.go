@@ -138,6 +138,7 @@ func (c *Conn) newCall() *call {
 
 // release keeps the memory of a request for a later one.
 func (c *Conn) release(p *call) {
+	p.overwrite()
 	p.frameBuffer.release()
 	p.decoder.reset()
 	p.request, p.later = Request{Batches: emptyBatches(p.request.Batches)}, nil

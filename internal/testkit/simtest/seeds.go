@@ -16,6 +16,7 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
+	"github.com/fencepostmq/fencepost/internal/wire"
 	"go.uber.org/goleak"
 )
 
@@ -27,6 +28,7 @@ var (
 
 // Main runs the tests of a package, and fails if goroutines are left.
 func Main(m *testing.M) {
+	wire.OverwriteRequests.Store(true)
 	debug.SetGCPercent(800) // the heap is small, and each connection allocates buffers
 	goleak.VerifyTestMain(m)
 }

@@ -1,6 +1,7 @@
 package sasl
 
 import (
+	"bytes"
 	"crypto/subtle"
 	"errors"
 	"maps"
@@ -109,10 +110,10 @@ const MaxUsers = 10_000
 var ErrTooManyUsers = errors.New("too many users")
 
 // SetScram sets the credentials of a user for one SCRAM mechanism from a salted password. It adds the user if
-// the name is new.
+// the name is new. It keeps neither slice.
 func (u *Users) SetScram(name, mechanism string, salt, salted []byte, iterations int) error {
 	return u.change(name, func(n *user) error {
-		n.scram[mechanism] = scramKeysOf(mechanism, salt, salted, iterations)
+		n.scram[mechanism] = scramKeysOf(mechanism, bytes.Clone(salt), salted, iterations)
 		return nil
 	})
 }
