@@ -87,27 +87,49 @@ func (in *Injector) hasEnded(l *lag) bool {
 	return slices.ContainsFunc(l.rules, func(a *activeRule) bool { return !a.isLagging() })
 }
 
-// fetchDuringLag reads the offsets of the lagging partitions, and waits for records in the others.
+// fetchDuringLag waits for records in the partitions that do not lag, in steps of lagCheckInterval. After each step it reads the
+// offsets of the lagging partitions, so they are never older than the records of the response.
 func (in *Injector) fetchDuringLag(ctx context.Context, req *wire.Request, l *lag) wire.Reply {
 	lagging, others := wire.SplitPartitions(req, func(tp wire.TopicPartition) bool { return l.partitions[tp] })
 	if lagging == nil {
 		return in.next.Handle(ctx, req) // for example, the Fetch that ends a session names no partition
 	}
-	maxWait := time.Duration(req.Body.(*kmsg.FetchRequest).MaxWaitMillis) * time.Millisecond
-	deadline := time.Now().Add(maxWait)
-
-	// The offsets come first, because the gateway reuses the memory of a response for the next one.
-	offsets := in.fetchOffsets(ctx, lagging)
-	if !isFetched(offsets) {
-		return offsets
-	}
-	reply := in.awaitRecords(ctx, req.Conn, others, l, deadline)
-	if others == nil {
-		return offsets
-	}
-	if isFetched(reply) {
-		reply.Response = wire.MergeResponses(reply.Response, offsets.Response)
+	fetch := req.Body.(*kmsg.FetchRequest)
+	deadline := time.Now().Add(time.Duration(fetch.MaxWaitMillis) * time.Millisecond)
+	var wait time.Duration // none in the first step, because a lagging partition may have an error
+	for {
+		began := time.Now()
+		records := in.awaitRecords(ctx, req.Conn, others, wait)
+		if others != nil && !isFetched(records) {
+			return records
+		}
+		endedEarly := time.Since(began) < wait // for example, the response is full, or the connection is closed
+		reply := in.fetchOffsets(ctx, lagging)
+		if !isFetched(reply) {
+			return reply
+		}
+		reply.Response = wire.MergeResponses(records.Response, reply.Response)
 		reply.Result = reply.Response
+		if endedEarly || endsWait(fetch, reply.Response.(*kmsg.FetchResponse)) {
+			return reply
+		}
+		wait = min(time.Until(deadline), lagCheckInterval).Truncate(time.Millisecond)
+		if wait <= 0 || in.hasEnded(l) {
+			return reply
+		}
+	}
+}
+
+// awaitRecords passes on a Fetch that waits for at most d. If req is nil because all partitions lag, it only waits, so that the
+// client does not spin.
+func (in *Injector) awaitRecords(ctx context.Context, conn *wire.Conn, req *wire.Request, d time.Duration) wire.Reply {
+	if req == nil {
+		conn.Wait(ctx, d)
+		return wire.Reply{}
+	}
+	reply := in.next.Handle(ctx, withMaxWait(req, d))
+	if resp, ok := reply.Response.(*kmsg.FetchResponse); ok {
+		conn.CopyRecords(resp) // the gateway reuses the memory of a response for the next one
 	}
 	return reply
 }
@@ -125,27 +147,19 @@ func (in *Injector) fetchOffsets(ctx context.Context, req *wire.Request) wire.Re
 	return reply
 }
 
-// awaitRecords repeats a Fetch until it returns records, the deadline has passed, or the lag has ended.
-// If req is nil because all partitions lag, it only waits, so that the client does not spin.
-func (in *Injector) awaitRecords(ctx context.Context, conn *wire.Conn, req *wire.Request, l *lag, deadline time.Time) (reply wire.Reply) {
-	for {
-		began := time.Now()
-		wait := min(max(0, deadline.Sub(began)), lagCheckInterval).Truncate(time.Millisecond)
-		if req == nil {
-			conn.Wait(ctx, wait)
-		} else {
-			reply = in.next.Handle(ctx, withMaxWait(req, wait))
-			if !isFetched(reply) || returnsRecords(reply.Response) {
-				return reply
-			}
+// endsWait reports whether a broker sends a response before the wait of its request is over.
+func endsWait(req *kmsg.FetchRequest, resp *kmsg.FetchResponse) bool {
+	bytes := 0
+	for _, p := range wire.FetchResults(resp) {
+		if p.ErrorCode != 0 {
+			return true
 		}
-		if time.Since(began) < wait {
-			return reply // for example, a partition has an error, or the connection is closed
+		if p.DivergingEpoch.EndOffset >= 0 || p.PreferredReadReplica >= 0 {
+			return true // the client has to go back, or to ask another broker
 		}
-		if wait < lagCheckInterval || in.hasEnded(l) {
-			return reply
-		}
+		bytes += len(p.RecordBatches)
 	}
+	return bytes >= int(min(req.MinBytes, req.MaxBytes))
 }
 
 // isFetched reports whether a reply has a Fetch response without an error for the whole request.

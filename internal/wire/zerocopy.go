@@ -1,6 +1,7 @@
 package wire
 
 import (
+	"bytes"
 	"encoding/binary"
 	"iter"
 	"net"
@@ -56,6 +57,18 @@ func (c *Conn) AppendAttached(copied, original *kmsg.FetchResponse) {
 			for _, more := range c.out.attached[unsafe.SliceData(original.Topics[i].Partitions[j].RecordBatches)] {
 				*records = append(*records, more...)
 			}
+		}
+	}
+}
+
+// CopyRecords gives each partition of a response a copy of all its records, including the attached ones. The response then stays
+// valid while a handler passes on another request.
+func (c *Conn) CopyRecords(resp *kmsg.FetchResponse) {
+	for _, p := range FetchResults(resp) {
+		if first := p.RecordBatches; len(first) > 0 {
+			key := unsafe.SliceData(first)
+			p.RecordBatches = bytes.Join(append([][]byte{first}, c.out.attached[key]...), nil)
+			delete(c.out.attached, key)
 		}
 	}
 }
