@@ -7,7 +7,7 @@ STATES = ("08", "25006", "28", "3D", "40", "53", "55", "57", "70", "42501", "42P
 # With MySQL and MariaDB, these have no SQLSTATE that tells them from the errors of a bad record.
 MYSQL_CODES = (
     *(1290, 1836),  # read-only
-    *(1205, 3024, 3572),  # lock or timeout
+    *(1020, 1205, 3024, 3572),  # write conflict, lock or timeout
     *(1044, 1049, 1142, 1143, 1370, 1820, 1862, 3118, 4151),  # grant, database or account
     *(1021, 1040, 1114, 1203, 1226),  # disk or connections
     *(2003, 2006, 2013),  # from the driver, which has no connection

@@ -4,7 +4,7 @@ import java.sql.SQLException;
 /**
  * Runs statements, and prints what the Spring example does after their error.
  *
- * <p>Probe URL LOCK STATEMENT..., where another connection runs LOCK first, and does not commit it.
+ * <p>Probe URL LOCK STATEMENT..., where another connection runs LOCK first, and commits it only at the statement UNLOCK.
  */
 public class Probe {
   public static void main(String[] args) throws Exception {
@@ -14,7 +14,11 @@ public class Probe {
       var statement = own.createStatement();
       statement.setQueryTimeout(3);
       for (int i = 2; i < args.length; i++) {
-        statement.execute(args[i]);
+        if (args[i].equals("UNLOCK")) {
+          other.commit();
+        } else {
+          statement.execute(args[i]);
+        }
       }
     } catch (SQLException error) {
       var mustWait = Class.forName("billing.Failures").getDeclaredMethod("mustWait", Throwable.class);

@@ -18,6 +18,7 @@ const (
 	ledger = `CREATE TABLE ledger (id int PRIMARY KEY, customer varchar(5) NOT NULL, cents int CHECK (cents >= 0));
 		INSERT INTO ledger VALUES (1, 'ada', 1)`
 	goodRow = "INSERT INTO ledger VALUES (2, 'bo', 1)"
+	addCent = "UPDATE ledger SET cents = cents + 1"
 
 	waits, setsAside = "waits", "sets aside"
 )
@@ -26,7 +27,7 @@ const (
 type failure struct {
 	name, want string
 	statements string // of the consumer, the last of which fails
-	lock       string // runs before them in another transaction
+	lock       string // runs before them in another transaction, which the statement UNLOCK commits
 	do, undo   string // of an administrator; DB stands for the name of the database
 	needsJDBC  bool
 }
@@ -51,6 +52,7 @@ var postgresFailures = []failure{
 	{name: "a missing grant", want: waits, statements: goodRow, do: "REVOKE INSERT ON ledger FROM billing", undo: "GRANT INSERT ON ledger TO billing"},
 	{name: "a lock timeout", want: waits, statements: "SET lock_timeout = 100; " + goodRow, lock: goodRow},
 	{name: "a query timeout", want: waits, statements: "SET statement_timeout = 100; " + goodRow, lock: goodRow},
+	{name: "a write conflict", want: waits, statements: "BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT id FROM ledger; UNLOCK; " + addCent, lock: addCent},
 	{name: "a closed connection", want: waits, statements: "SELECT pg_terminate_backend(pg_backend_pid())"},
 }
 
@@ -59,7 +61,7 @@ func mysqlFailures(server *servertest.MySQL) []failure {
 	if server.IsMariaDB {
 		slowQuery = "SET max_statement_time = 0.1; SELECT id FROM ledger FOR UPDATE"
 	}
-	return []failure{
+	failures := []failure{
 		{name: "a read-only server", want: waits, statements: goodRow, do: "SET GLOBAL read_only = 1", undo: "SET GLOBAL read_only = 0"},
 		{name: "a read-only transaction", want: waits, statements: "START TRANSACTION READ ONLY; " + goodRow},
 		{name: "a missing grant", want: waits, statements: goodRow, do: "REVOKE INSERT ON DB.* FROM billing", undo: "GRANT INSERT ON DB.* TO billing"},
@@ -73,6 +75,12 @@ func mysqlFailures(server *servertest.MySQL) []failure {
 		{name: "a query timeout", want: waits, statements: slowQuery, lock: "DELETE FROM ledger"},
 		{name: "a closed connection", want: waits, statements: "KILL CONNECTION CONNECTION_ID(); " + goodRow},
 	}
+	if server.IsMariaDB {
+		// Error 1020. MySQL lets the second transaction update the newer row.
+		conflict := "SET innodb_snapshot_isolation = ON; START TRANSACTION; SELECT id FROM ledger; UNLOCK; " + addCent
+		failures = append(failures, failure{name: "a write conflict", want: waits, statements: conflict, lock: addCent})
+	}
+	return failures
 }
 
 // A probe is a command that runs the statements of a failure, see Probe.java and probe.py.

@@ -1,6 +1,6 @@
 """Runs statements, and prints what the rule of the shop example does after their error.
 
-probe.py URL LOCK STATEMENT..., where another connection runs LOCK first, and does not commit it.
+probe.py URL LOCK STATEMENT..., where another connection runs LOCK first, and commits it only at the statement UNLOCK.
 """
 
 import sys
@@ -28,7 +28,10 @@ try:
     other, own = connect(url, False), connect(url, True)
     other.cursor().execute(lock)
     for statement in statements:
-        own.cursor().execute(statement)
+        if statement == "UNLOCK":
+            other.commit()
+        else:
+            own.cursor().execute(statement)
 except psycopg.Error as error:
     report(error, must_wait(error.sqlstate))
 except pymysql.Error as error:

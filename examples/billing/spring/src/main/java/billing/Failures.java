@@ -34,7 +34,7 @@ class Failures {
       // MySQL and MariaDB report these as HY000 or 42000, like the errors of a bad record.
       var codes = Set.of(
           1290, 1836, // read-only
-          1205, 3024, 3572, // lock or timeout
+          1020, 1205, 3024, 3572, // write conflict, lock or timeout
           1044, 1049, 1142, 1143, 1370, 1820, 1862, 3118, 4151, // grant, database or account
           1021, 1040, 1114, 1203, 1226); // disk or connections
       if (sql.getSQLState() == null) {
