@@ -257,7 +257,7 @@ func (f *rootFlags) register(cmd *cobra.Command) {
 	flags := cmd.Flags()
 	flags.SortFlags = false
 	flags.StringArrayVar(&f.faults, "fault", nil, "add a fault `RULE`; repeatable; see fencepost docs faults")
-	f.commonFlags.register(flags, 0, "seed of all random choices (default: random)")
+	f.commonFlags.register(flags, 0, "seed of all random choices, except member ids at a fixed port (default: random)")
 	for _, flag := range f.program.Flags() {
 		if flag.Single {
 			declare(flags, flag)
