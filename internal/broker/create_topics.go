@@ -67,9 +67,6 @@ func (b *Broker) requestedPartitions(r *kmsg.CreateTopicsRequest, count map[stri
 }
 
 func (b *Broker) createRequestedTopic(req *kmsg.CreateTopicsRequestTopic, validateOnly bool) kmsg.CreateTopicsResponseTopic {
-	if req.Topic == clusterMetadata {
-		return notCreated(req.Topic, errorf(kerr.InvalidRequest, "Creation of internal topic %s is prohibited.", clusterMetadata))
-	}
 	spec := b.newTopicSpec(req)
 	t, err := b.createTopic(spec, validateOnly)
 	if err != nil {

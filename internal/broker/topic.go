@@ -193,6 +193,9 @@ func (b *Broker) checkSpecLocked(spec *topicSpec) (configs map[string]string, _ 
 }
 
 func (b *Broker) checkNewNameLocked(name string) *apiError {
+	if name == clusterMetadata {
+		return errorf(kerr.InvalidRequest, "Creation of internal topic %s is prohibited.", clusterMetadata)
+	}
 	if problem := topicNameProblem(name); problem != "" {
 		return errorf(kerr.InvalidTopicException, "Topic name is invalid: %s", problem)
 	}

@@ -20,7 +20,20 @@ func ParseTopic(spec string) (Topic, error) {
 	if !hasConfigs {
 		return NewTopic(name, int32(n), nil)
 	}
-	return NewTopic(name, int32(n), strings.Split(configs, ","))
+	return NewTopic(name, int32(n), splitConfigs(configs))
+}
+
+// splitConfigs splits key=value,... into its pairs. A part without = continues a list, as in cleanup.policy=compact,delete.
+func splitConfigs(configs string) (pairs []string) {
+	start, end := 0, 0 // of the current pair, and of the parts so far with their commas
+	for part := range strings.SplitSeq(configs, ",") {
+		if end > 0 && strings.Contains(part, "=") {
+			pairs = append(pairs, configs[start:end-1])
+			start = end
+		}
+		end += len(part) + 1
+	}
+	return append(pairs, configs[start:])
 }
 
 // NewTopic returns a topic whose configs are given as key=value.

@@ -27,6 +27,7 @@ func TestCreateTopic(t *testing.T) {
 		want       string
 	}{
 		{"a b", 1, nil, "Topic name is invalid"},
+		{clusterMetadata, 1, nil, "is prohibited"},
 		{"b", 0, nil, "invalid non-positive value"},
 		{"b", 1, map[string]string{"x": "1"}, "Unknown topic config name: x"},
 		{"a", 1, nil, "already exists"},
