@@ -38,6 +38,7 @@ func RunT(t TB, options ...Option) *Broker {
 		if s, ok := t.(interface{ Skipped() bool }); ok && s.Skipped() {
 			return
 		}
+		b.logCompactionWarning(t)
 		for _, s := range b.Unfired() {
 			t.Errorf("%s", s.Report())
 		}
@@ -49,6 +50,18 @@ func RunT(t TB, options ...Option) *Broker {
 		}
 	})
 	return b
+}
+
+// logCompactionWarning belongs at the end of a test, because a client may create the topic at any time.
+func (b *Broker) logCompactionWarning(t TB) {
+	t.Helper()
+	memory, err := b.server.Backend.Memory("compaction")
+	if err != nil {
+		return // a real cluster compacts by itself
+	}
+	if warning := memory.CompactionWarning(); warning != "" {
+		t.Logf("fencepost: %s (in Go, Broker.Compact)", warning)
+	}
 }
 
 // CheckExactlyOnce fails the test unless every record of the topics is stored exactly once and

@@ -3,6 +3,7 @@ package api
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -80,6 +81,19 @@ func TestBrokerConfigsAreDescribed(t *testing.T) {
 		if got[name] != want {
 			t.Errorf("%s is %q, want %q", name, got[name], want)
 		}
+	}
+}
+
+func TestCompactionWarningInTestLog(t *testing.T) {
+	var logged failedTest
+	t.Run("a test", func(t *testing.T) {
+		logged.T = t
+		fencepost.RunT(&logged, fencepost.InMemory(), fencepost.Topic("prices", 1, "cleanup.policy=compact", "segment.ms=1"))
+	})
+	const want = "fencepost: topic configs without an effect in Fencepost: segment.ms; " +
+		"to compact prices, set max.compaction.lag.ms or use fencepost compact prices (in Go, Broker.Compact)"
+	if !slices.Contains(logged.log, want) {
+		t.Errorf("got the log %q, want %q in it", logged.log, want)
 	}
 }
 

@@ -65,9 +65,11 @@ func (b *Broker) alterResource(node int32, r config.Resource, incremental bool, 
 	switch r.Type {
 	case kmsg.ConfigResourceTypeTopic:
 		b.topics[r.Name].setSettings(b.configs.TopicSettings(values))
+		b.warnOfCompactionTriggersLocked(b.topics[r.Name])
 	case kmsg.ConfigResourceTypeBroker: // it has the defaults of topics
 		for name, t := range b.topics {
 			t.setSettings(b.configs.TopicSettings(b.configs.Values(config.Topic(name))))
+			b.warnOfCompactionTriggersLocked(t)
 		}
 	}
 	return nil

@@ -88,6 +88,8 @@ type Broker struct {
 	configs        *config.Store
 	topicsCache    topicsCache
 	deletedTopics  map[string][]producer.Positions // by name and partition, at most maxDeletedTopics
+
+	compactionWarning string // "" until it has been logged
 }
 
 // maxDeletedTopics is the number of deleted topics whose producers and ids are remembered.

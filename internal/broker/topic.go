@@ -167,6 +167,7 @@ func (b *Broker) createTopic(spec topicSpec, validateOnly bool) (*topic, *apiErr
 	b.topics[t.name], b.byID[t.id], b.byMetric[metricName(t.name)] = t, t, t.name
 	b.topicsCache.topics = nil
 	b.partitions += len(partitions)
+	b.warnOfCompactionTriggersLocked(t)
 	return t, nil
 }
 
