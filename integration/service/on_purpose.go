@@ -28,6 +28,12 @@ func reviewIfRisky(e shopEvent) error {
 	if err != nil && hasBug("gives-up") {
 		return nil
 	}
+	if err != nil && hasBug("forgets") {
+		return statement{"UPDATE orders SET status = 'REVIEW', payment = $2 WHERE id = $1", e.Order, e.ID}.run()
+	}
+	if err := (statement{"INSERT INTO payments VALUES ($1, $2) ON CONFLICT DO NOTHING", e.ID, e.Cents}).run(); err != nil {
+		return err
+	}
 	status := "REVIEW"
 	if err == nil && risk == "low" {
 		status = "PAID"

@@ -65,9 +65,10 @@ func TestRelatedFallback(t *testing.T) {
 		outcome   cell.Outcome
 		says      string
 	}{
-		"another status":  {"", "--seed=1", cell.Undecided, "--given-up REVIEW"},
-		"a named status":  {"", "--given-up=REVIEW", cell.GivenUp, `"REVIEW"`},
-		"a missing write": {"gives-up", "--seed=1", cell.Lost, `"p-52"`},
+		"another status":                    {"", "--seed=1", cell.Undecided, "--given-up REVIEW"},
+		"a named status":                    {"", "--given-up=REVIEW", cell.GivenUp, `"REVIEW"`},
+		"a missing write":                   {"gives-up", "--seed=1", cell.Lost, `"p-52"`},
+		"another status, and a missing row": {"forgets", "--seed=1", cell.Lost, `table "payments"`},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

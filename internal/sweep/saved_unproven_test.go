@@ -21,7 +21,7 @@ func TestSavedUnproven(t *testing.T) {
 func TestDecisionsAfterCopy(t *testing.T) {
 	entries := compare.TableSink.Named("entries")
 	checkDecisions(t, holds, map[string]decisionCase{
-		"only the account of the copy": {nil, cell.Lost, false, "share an id with the bad record"},
+		"only the account of the copy": {nil, cell.Lost, false, "shares an id with the bad record (account)"},
 		"another account, too":         {[]change{drops(entries, "b-05")}, cell.Lost, true, `"b-05"`},
 	})
 }

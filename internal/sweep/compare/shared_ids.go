@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// minIDLength tells an id such as 1007 from a quantity such as 2, which many unrelated records have.
-const minIDLength = 3
+// MinIDLength tells an id such as 1007 from a quantity such as 2, which many unrelated records have.
+const MinIDLength = 3
 
 // SharedIDs returns the values by which each input record may be related to others. It errs towards too many.
 func (x *Index) SharedIDs() [][]string {
@@ -22,7 +22,7 @@ func (x *Index) SharedIDs() [][]string {
 		if counts[value] < 2 || 2*counts[value] > len(x.input) {
 			return true // such as the version of a schema, which most records have
 		}
-		return len(value) < minIDLength || !strings.ContainsAny(value, "0123456789") // such as the type of an event
+		return len(value) < MinIDLength || !strings.ContainsAny(value, "0123456789") // such as the type of an event
 	}
 	for i := range all {
 		all[i] = slices.DeleteFunc(all[i], isNoID)

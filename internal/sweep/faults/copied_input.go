@@ -20,7 +20,7 @@ var (
 
 func newUnstorableFault() *Fault {
 	f := copiedInputFault(cell.Unstorable, unstorable.WithBadTexts)
-	f.CopiedIDs = func(b *baseline.Baseline) []string {
+	f.CopiedIDs = func(b *baseline.Baseline) map[string]string {
 		_, model := placeOfCopy(b)
 		return copyOf(b, model, unstorable.WithBadTexts).KeptIDs
 	}

@@ -140,8 +140,8 @@ type Fault struct {
 	Judge func(*recording.Recording, *baseline.Baseline) []judge.Problem
 	// Notes returns the notes of a run that Judge decides about. It may be nil.
 	Notes func(*recording.Recording, *baseline.Baseline) []note.Note
-	// CopiedIDs returns the values that the bad record has from an input record, and that may be ids. It may be nil.
-	CopiedIDs func(*baseline.Baseline) []string
+	// CopiedIDs returns the values that the bad record has from an input record, and that may be ids, each with its field. It may be nil.
+	CopiedIDs func(*baseline.Baseline) map[string]string
 }
 
 // An AtRequest is the part of a Fault that differs if requests are the input.

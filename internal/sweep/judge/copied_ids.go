@@ -3,41 +3,72 @@ package judge
 import (
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/fencepostmq/fencepost/internal/cell"
-	"github.com/fencepostmq/fencepost/internal/lists"
-	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/text"
 )
 
 // This file judges a loss after a bad record that is a copy of an input record. The copy keeps its numbers, so it may name a real account.
 
-// doubtAfterCopy marks the losses as unproven if one id of the copy is in all missing records.
+// doubtAfterCopy marks the losses as unproven if each missing record has an id of the copy. ids has the field of each.
 // For example, a ledger puts an account on hold at a rejected row, and stores the offset from which to replay that account.
-func doubtAfterCopy(problems []Problem, b *baseline.Baseline, ids []string) {
-	for _, p := range problems {
-		if p.Outcome == cell.Lost {
-			ids = idsInAll(p.Finding, b.Spec.Input.Index, ids)
+func doubtAfterCopy(problems []Problem, x *compare.Index, ids map[string]string) {
+	missing := missingRecords(problems)
+	if len(missing) == 0 {
+		return
+	}
+	maps.DeleteFunc(ids, func(id, _ string) bool { return isUsualQuantity(x, id) })
+	var fields []string
+	for _, input := range missing {
+		values := valuesOf(x, input)
+		i := slices.IndexFunc(values, func(value string) bool { return ids[value] != "" })
+		if i < 0 {
+			return
 		}
+		fields = text.AppendNew(fields, text.Printable(ids[values[i]]))
 	}
 	for i := range problems {
-		if problems[i].Outcome == cell.Lost && len(ids) > 0 {
-			problems[i].Unproven = "all missing records share an id with the bad record, and a correct program may put that id on hold"
+		if problems[i].Outcome == cell.Lost {
+			problems[i].Unproven = "each missing record shares an id with the bad record (" + strings.Join(fields, ", ") + "), which a correct program may put on hold"
 		}
 	}
 }
 
-// idsInAll returns the ids that each record of a finding has in a field. f may be nil.
-func idsInAll(f *compare.Finding, x *compare.Index, ids []string) []string {
-	if f == nil || len(f.Subjects) < f.Records {
-		return nil // some missing records are unknown
-	}
-	for _, s := range f.Subjects {
-		if s.Input == compare.NoInput {
+// missingRecords returns the lost input records, or nil if some are unknown.
+func missingRecords(problems []Problem) (all []int) {
+	for _, p := range problems {
+		if p.Outcome != cell.Lost {
+			continue
+		}
+		if p.Finding == nil || len(p.Finding.Subjects) < p.Finding.Records {
 			return nil
 		}
-		values := slices.Collect(maps.Values(compare.FieldsOf(compare.TopicSink, &x.Input(s.Input).Record, compare.Clock{})))
-		ids = lists.Filter(ids, func(id string) bool { return slices.Contains(values, id) })
+		for _, s := range p.Finding.Subjects {
+			if s.Input == compare.NoInput {
+				return nil
+			}
+			all = append(all, s.Input)
+		}
 	}
-	return ids
+	return all
+}
+
+// isUsualQuantity reports whether a value is short and in most records, as the quantity 1 is. A short account number is in fewer.
+func isUsualQuantity(x *compare.Index, value string) bool {
+	if len(value) >= compare.MinIDLength {
+		return false
+	}
+	having := 0
+	for input := range x.Len() {
+		if slices.Contains(valuesOf(x, input), value) {
+			having++
+		}
+	}
+	return 2*having > x.Len()
+}
+
+func valuesOf(x *compare.Index, input int) []string {
+	return slices.Sorted(maps.Values(compare.FieldsOf(compare.TopicSink, &x.Input(input).Record, compare.Clock{})))
 }

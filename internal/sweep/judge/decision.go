@@ -30,7 +30,7 @@ type Rules struct {
 	Judge func(*recording.Recording, *baseline.Baseline) []Problem   // in place of the comparison; it may be nil
 	Notes func(*recording.Recording, *baseline.Baseline) []note.Note // that go with those of Judge; it may be nil
 
-	CopiedIDs func(*baseline.Baseline) []string // that a bad record has from an input record; it may be nil
+	CopiedIDs func(*baseline.Baseline) map[string]string // see faults.Fault
 
 	MayGiveUp bool   // the fault outlasts the retries of a correct program
 	BlockNote string // "" for note.Blocked

@@ -63,7 +63,7 @@ func judgeService(decision *Decision, r *recording.Recording, b *baseline.Baseli
 		doubtAtTopicEnd(decision.Problems, b)
 	}
 	if rules.CopiedIDs != nil {
-		doubtAfterCopy(decision.Problems, b, rules.CopiedIDs(b))
+		doubtAfterCopy(decision.Problems, b.Spec.Input.Index, rules.CopiedIDs(b))
 	}
 	if r.Cell.Fault == cell.Unstorable && len(decision.Problems) == 0 {
 		decision.Untried = append(decision.Untried, whyNotRejected(r, b)...)

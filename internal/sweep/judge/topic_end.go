@@ -22,7 +22,7 @@ func hungAtTopicEnd(b *baseline.Baseline, detail string) Problem {
 func doubtAtTopicEnd(problems []Problem, b *baseline.Baseline) {
 	for i := range problems {
 		p := &problems[i]
-		if p.awaitsInput {
+		if p.awaitsInput || p.waitsIn != "" { // the join keeps its records in memory, or in a table
 			hung := hungAtTopicEnd(b, p.Text)
 			p.Outcome, p.Breaks, p.Text, p.Cause, p.Advice = hung.Outcome, hung.Breaks, hung.Text, "", hung.Advice
 		}

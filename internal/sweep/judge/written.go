@@ -52,6 +52,7 @@ func (c *writeCheck) asFallback(d compare.Difference, n int) *excuse {
 	}
 	e := withStatus(d.Sink, d.Subject, false)
 	e.why = "a program may choose another status on purpose when a call has failed"
+	e.sink = "" // the status explains no missing write, as one that gives the record up would
 	return e
 }
 

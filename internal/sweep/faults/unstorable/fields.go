@@ -89,6 +89,7 @@ type value struct {
 
 // copy returns the model with new UUIDs, and with what replace returns for each value.
 func (all fields) copy(model []byte, replace func(value) any) (c Copy) {
+	c.KeptIDs = map[string]string{}
 	record := replaceLeaves(decode(model), "", func(path string, old any) (next any) {
 		v := value{old, all[path].roleOf(path[strings.LastIndex(path, ".")+1:], old), all[path]}
 		switch v.role {
@@ -104,7 +105,7 @@ func (all fields) copy(model []byte, replace func(value) any) (c Copy) {
 			c.HasBadText = c.HasBadText || v.role == freeText
 		}
 		if next == old && v.role != fixed {
-			c.KeptIDs = append(c.KeptIDs, fmt.Sprint(old))
+			c.KeptIDs[fmt.Sprint(old)] = strings.TrimPrefix(path, ".")
 		}
 		return next
 	})

@@ -22,7 +22,7 @@ type Copy struct {
 	Value      []byte
 	Changes    []string // each new value once, as NAME=VALUE
 	HasBadText bool
-	KeptIDs    []string // the model's numbers and names that vary in the input, such as an account
+	KeptIDs    map[string]string // the model's numbers and names that vary in the input, such as an account, each with its field
 }
 
 // WithBadTexts returns a copy whose texts have a zero byte, or are long if the database stores that byte. samples are records of the model's topic.

@@ -2,7 +2,7 @@ package unstorable
 
 import (
 	"fmt"
-	"slices"
+	"maps"
 	"strings"
 	"testing"
 )
@@ -62,7 +62,7 @@ func TestKeptIDs(t *testing.T) {
 		const format = `{"id":"o-%d","account":%d,"owner":%q,"type":%q,"version":1}`
 		records = append(records, fmt.Sprintf(format, n, 7001+n%2, []string{"ada", "bo"}[n%2], []string{"debit", "credit"}[n%2]))
 	}
-	if got := copyFirst(WithBadTexts, records, true).KeptIDs; !slices.Equal(got, []string{"7001", "ada"}) {
+	if got := copyFirst(WithBadTexts, records, true).KeptIDs; !maps.Equal(got, map[string]string{"7001": "account", "ada": "owner"}) {
 		t.Errorf("got %q, want the account and its owner", got)
 	}
 }
