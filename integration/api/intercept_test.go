@@ -337,7 +337,7 @@ func TestInterceptVerdict(t *testing.T) {
 	inEachMode(t, "an invented success", func(t *testing.T, b intercepted) {
 		b.onProduce(func(*kafkatest.Call) (kmsg.Response, error) { return produceResult(0), nil })
 		produce(t, b.client(), 0, 1)
-		wantVerdict(t, b.Broker, "falsely acknowledged", "never stored", `caused by "Intercept"`)
+		wantVerdict(t, b.Broker, "falsely acknowledged", "never stored", `caused by "Intercept"`, "the test has injected a success")
 	})
 	inEachMode(t, "a success in place of the broker's error", func(t *testing.T, b intercepted) {
 		b.onProduce(func(call *kafkatest.Call) (kmsg.Response, error) {

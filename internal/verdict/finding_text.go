@@ -144,7 +144,7 @@ func (p *problem) falselyAcknowledged(last *attempt, severalPartitions bool) (ho
 	case last.Offset < 0 && last.Rule == "":
 		return ", and never stored", "find out what responds in place of the broker: it returned a success without an offset"
 	case last.Offset < 0:
-		return ", and never stored", "nothing: the fault rule returned a success that no broker returns"
+		return ", and never stored", "nothing: the test has injected a success that no broker returns"
 	case last.Fate == facts.Aborted && last.send.First().Recognized:
 		return fmt.Sprintf(" as %s, which %s to an aborted transaction: the client used a sequence number again after the abort", at, choose(p.records, "belongs", "belong")),
 			"use a client and a cluster with transaction version 2 (KIP-890), or create a new producer after an abort"
