@@ -151,7 +151,6 @@ func TestDecompressS2(t *testing.T) {
 	value := strings.Repeat("abcdefgh", 100)
 	value = value[:400] + "X" + value[400:] + "Y" + value
 	plain := fixture.EncodeRecords(fixture.Values(value)...)
-	//lint:ignore SA1019 the test needs a block that only S2 can read
 	compressed := s2.EncodeBest(nil, plain)
 	if got, err := s2.Decode(nil, compressed); err != nil || !bytes.Equal(got, plain) {
 		t.Fatalf("s2 cannot decode its own output: %v", err)
