@@ -10,11 +10,11 @@ import (
 	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/fault"
 	"github.com/fencepostmq/fencepost/internal/sweep"
-	"github.com/fencepostmq/fencepost/internal/sweep/judge"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 	"github.com/fencepostmq/fencepost/internal/sweep/play/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/program/process"
+	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
 	"github.com/spf13/cobra"
 )
 
@@ -154,5 +154,5 @@ func (s session) judge(cmd *cobra.Command, b *usedBroker, programCode int) error
 
 // programBreaks reports whether the outputs of a supervised program break its promise.
 func (s session) programBreaks() bool {
-	return s.program != nil && slices.ContainsFunc(s.program.Problems, func(p judge.Problem) bool { return p.Breaks })
+	return s.program != nil && slices.ContainsFunc(s.program.Problems, func(p result.Problem) bool { return p.Breaks })
 }

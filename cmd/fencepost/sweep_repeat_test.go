@@ -18,7 +18,7 @@ func TestRepeatApplication(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			f, flags := parseSweepFlags(t, args...)
-			cell := &result.CellResult{Cell: cell.Cell{API: "produce"}, Problems: []judge.Problem{{Verdict: "missing"}}}
+			cell := &result.CellResult{Cell: cell.Cell{API: "produce"}, Problems: []result.Problem{{Problem: judge.Problem{Verdict: "missing"}}}}
 			got := f.repeatCommand(flags, f.program.Command, &result.Result{Cells: []result.CellResult{*cell}}, &result.Finding{Cells: []string{cell.Name()}})
 			if diff := cmp.Diff(slices.Concat([]string{"fencepost", "sweep", "--only", cell.Name()}, args), got); diff != "" {
 				t.Errorf("(-want +got)\n%s", diff)

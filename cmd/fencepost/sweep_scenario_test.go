@@ -116,7 +116,7 @@ func TestScenarioWithFlags(t *testing.T) {
 	}
 	t.Run("the command that repeats a cell reads the section", func(t *testing.T) {
 		f, flags := parseSweep(t, "expect: at-least-once")
-		cell := &result.CellResult{Cell: cell.Cell{API: "produce"}, Problems: []judge.Problem{{Verdict: "missing"}}}
+		cell := &result.CellResult{Cell: cell.Cell{API: "produce"}, Problems: []result.Problem{{Problem: judge.Problem{Verdict: "missing"}}}}
 		words := f.repeatCommand(flags, f.program.Command, &result.Result{Cells: []result.CellResult{*cell}}, &result.Finding{Cells: []string{cell.Name()}})
 		if words[1] != "sweep" || !slices.Contains(words, "s.yaml") {
 			t.Errorf("got %q", words)

@@ -9,7 +9,6 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/cell"
-	"github.com/fencepostmq/fencepost/internal/sweep/judge"
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
 	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
 	"github.com/fencepostmq/fencepost/internal/testkit/servertest"
@@ -62,9 +61,9 @@ func wantFinding(t *testing.T, r result.Result, outcome cell.Outcome, words ...s
 	t.Helper()
 	var found []string
 	for _, f := range r.Findings {
-		problems := []judge.Problem{f.Problem}
+		problems := []result.Problem{f.Problem}
 		for _, c := range r.Cells { // one mistake may do another harm to another output
-			problems = append(problems, slices.DeleteFunc(slices.Clone(c.Problems), func(p judge.Problem) bool { return p.Number != f.Number || p.Outcome == f.Outcome })...)
+			problems = append(problems, slices.DeleteFunc(slices.Clone(c.Problems), func(p result.Problem) bool { return p.Number != f.Number || p.Outcome == f.Outcome })...)
 		}
 		for _, p := range problems {
 			text := strings.Join(append(f.Moments, p.Text, p.Because, f.Advice), "\n")

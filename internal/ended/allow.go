@@ -10,7 +10,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/verdict"
 )
 
-// An Allowance lets cells break.
+// An Allowance keeps cells from breaking.
 type Allowance struct {
 	Pattern string       // see Cell.Matches
 	Outcome cell.Outcome // "" for any

@@ -19,7 +19,7 @@ func (s *session) announce(c *result.CellResult, earlier []result.CellResult) []
 		if !f.Breaks || !f.IsBug() || !slices.Equal(f.Cells, []string{c.Name()}) {
 			continue
 		}
-		f.Problem = judge.Problem{Outcome: f.Outcome, Breaks: true, Sink: f.Sink, Text: f.Text, Cause: f.Cause, Advice: f.Advice, Process: f.Process} // the rest is shared with the cell
+		f.Problem.Problem = judge.Problem{Outcome: f.Outcome, Sink: f.Sink, Text: f.Text, Cause: f.Cause, Advice: f.Advice, Process: f.Process} // the rest is shared with the cell
 		f.Redact(s.secrets().Learn(c.Output, c.FirstOutput))
 		s.report(Progress{Found: &f})
 	}

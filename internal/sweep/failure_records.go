@@ -5,9 +5,9 @@ import (
 	"slices"
 
 	"github.com/fencepostmq/fencepost/internal/cell"
+	"github.com/fencepostmq/fencepost/internal/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare/phrase"
-	"github.com/fencepostmq/fencepost/internal/sweep/judge"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
@@ -23,7 +23,7 @@ const maxFailedSinks = 10
 // failFailureRecords plays a cell again in which a failure record has left a loss undecided. This time the first write to each new sink fails, too.
 // It returns the new result if the unit is then lost.
 func (s *scheduler) failFailureRecords(ctx context.Context, b *baseline.Baseline, t trial.Trial, first result.CellResult, rec *recording.Recording) result.CellResult {
-	if first.Breaks || !slices.ContainsFunc(first.Problems, func(p judge.Problem) bool { return p.MayBeOnlyLogged }) || ctx.Err() != nil {
+	if first.Breaks || !slices.ContainsFunc(first.Problems, func(p result.Problem) bool { return p.MayBeOnlyLogged }) || ctx.Err() != nil {
 		return first
 	}
 	var sinks []string
@@ -37,8 +37,8 @@ func (s *scheduler) failFailureRecords(ctx context.Context, b *baseline.Baseline
 	}
 	again, _ := s.playOnce(ctx, b, t)
 	first.Seconds += again.Seconds
-	isLoss := func(p judge.Problem) bool {
-		return p.IsBug() && slices.Contains([]cell.Outcome{cell.Lost, cell.HalfDone, cell.WrongValue}, p.Outcome)
+	isLoss := func(p result.Problem) bool {
+		return p.IsWrong && slices.Contains([]cell.Outcome{cell.Lost, cell.HalfDone, cell.WrongValue}, p.Outcome)
 	}
 	if !slices.ContainsFunc(again.Problems, isLoss) {
 		return first
@@ -47,6 +47,11 @@ func (s *scheduler) failFailureRecords(ctx context.Context, b *baseline.Baseline
 		if isLoss(p) {
 			again.Problems[i].AddReason("the first write to " + phrase.PlaceList(sinks) + " failed, too, so nothing records the failure")
 		}
+	}
+	if !slices.ContainsFunc(again.Problems, func(p result.Problem) bool { return isLoss(p) && p.IsBug() }) {
+		first.Problems = lists.Filter(first.Problems, func(p result.Problem) bool { return !p.MayBeOnlyLogged }) // that doubt is decided
+		first.AddDamageOf(again)
+		return first
 	}
 	again.Seconds = first.Seconds
 	again.KeepNotesOf(first)

@@ -8,7 +8,6 @@ import (
 	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/faults"
-	"github.com/fencepostmq/fencepost/internal/sweep/judge"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
@@ -44,7 +43,7 @@ func (s *scheduler) tryInOrder(ctx context.Context, t trial.Trial, first result.
 // isBacklogOutOfOrder reports whether only the order of the topics explains the cell backlog. Another run would not tell more, because records
 // that wait in several topics have no order.
 func isBacklogOutOfOrder(b *baseline.Baseline, c *result.CellResult) bool {
-	hasNoOtherCause := func(p judge.Problem) bool { return result.DependsOnOrder(p) && p.Mistake == "" }
+	hasNoOtherCause := func(p result.Problem) bool { return result.DependsOnOrder(p) && p.Mistake == "" }
 	isSideBySide := len(b.Spec.Input.Topics) > 1 && b.Spec.Input.Order == nil
 	return isSideBySide && c.Fault == faults.FaultBacklog && slices.ContainsFunc(c.Problems, hasNoOtherCause)
 }

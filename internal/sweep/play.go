@@ -104,7 +104,7 @@ func (s *session) playCells(b *baseline.Baseline, trials []trial.Trial, earlier 
 }
 
 func (o *Options) excuses(earlier *result.Result) result.Excuses {
-	return result.Excuses{Allowed: slices.Concat(o.Allow, result.AllowedBy(earlier)), Skipped: o.Skip, Known: result.KnownBugs(earlier), Forbidden: o.Forbid}
+	return result.Excuses{Allowed: slices.Concat(o.Allow, result.AllowedBy(earlier)), Skipped: o.Skip, KnownBugs: result.KnownBugs(earlier), Forbidden: o.Forbid}
 }
 
 // runAgain runs the trials with some indexes once more, and adds those runs to their cells.

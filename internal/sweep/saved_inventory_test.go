@@ -107,7 +107,7 @@ func TestLateOutputBesideDuplicate(t *testing.T) {
 	r, arrivals := cellsOf(all)[0], compare.TableSink.Named("arrivals")
 	want := r.Late.Wait
 	r.Late, r.Outputs[arrivals] = nil, append(r.Outputs[arrivals], r.Outputs[arrivals][0])
-	if got := judging.LateWait(judge(t, program, all).Cells[0].Problems, r, calibrate(t, program, all)); got != want {
+	if got := judging.LateWait(judge(t, program, all).Cells[0].Breaking(), r, calibrate(t, program, all)); got != want {
 		t.Errorf("got a wait of %s, want %s", got, want)
 	}
 }

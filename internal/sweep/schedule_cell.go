@@ -66,7 +66,7 @@ func (s *scheduler) runCell(ctx context.Context, t trial.Trial) result.CellResul
 		}
 		r, rec = s.try(ctx, s.at.Baseline, t)
 	}
-	isWrong := slices.ContainsFunc(r.Problems, func(p judge.Problem) bool {
+	isWrong := slices.ContainsFunc(r.Problems, func(p result.Problem) bool {
 		return p.IsBug() || p.Outcome == cell.Stalled || p.Outcome == cell.Hung || p.Outcome == cell.ProgramFailed
 	})
 	t.Purpose = trial.Confirm
@@ -179,7 +179,7 @@ func (s *scheduler) playOnce(ctx context.Context, b *baseline.Baseline, t trial.
 		return result.Judge(rec, b, s.excused), rec
 	}
 	r := result.Judge(rec, b, s.excused)
-	if wait := judge.LateWait(r.Problems, rec, b); wait > 0 {
+	if wait := judge.LateWait(r.Breaking(), rec, b); wait > 0 {
 		rec.Late = s.lateOutputs(b, wait)
 		r = result.Judge(rec, b, s.excused)
 	}

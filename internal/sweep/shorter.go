@@ -22,7 +22,7 @@ func (s *scheduler) try(ctx context.Context, b *baseline.Baseline, t trial.Trial
 		return s.tryShorter(ctx, b, t)
 	}
 	r, rec := s.tryInput(ctx, b, t)
-	if rec.ShorterEnd == 0 || r.HasDamage() {
+	if rec.ShorterEnd == 0 || r.ReportsDamage() { // allowed damage does not keep the cell from finding other damage
 		return r, rec
 	}
 	if rec.Ending != recording.Completed { // it has not come to the later records
@@ -31,7 +31,8 @@ func (s *scheduler) try(ctx context.Context, b *baseline.Baseline, t trial.Trial
 	t.InputEnd = rec.ShorterEnd
 	shorter, shorterRec := s.tryShorter(ctx, b, t)
 	r.Seconds += shorter.Seconds
-	if !shorter.HasDamage() {
+	if !shorter.ReportsDamage() {
+		r.AddDamageOf(shorter)
 		return r, rec
 	}
 	shorter.Seconds = r.Seconds

@@ -99,7 +99,8 @@ func (s *session) judgeSingle(ctx context.Context, r *recording.Recording, singl
 		return ctx.Err()
 	}
 	findings := b.Reference.Compare(r.Outputs)
-	single.Problems, single.Compared, single.Whole = judge.Explain(&judge.Decision{}, r, b, &judge.Rules{}, findings, nil), true, len(findings) == 0
+	single.Compared, single.Whole = true, len(findings) == 0
+	single.SetProblems(judge.Explain(&judge.Decision{}, r, b, &judge.Rules{}, findings, nil))
 	for i, p := range single.Problems {
 		if p.MayBeOnlyLogged {
 			single.Problems[i].Advice = "a sweep finds out whether that is only a log"

@@ -18,7 +18,7 @@ const faultAhead = "ahead"
 // aheadFault pauses the program at its commits, and kills it at the first one that is ahead of its outputs. It only chooses the moment, so
 // a loss is real.
 var aheadFault = &Fault{
-	Name: faultAhead, Class: cell.ClassStop, Verb: "was", Moment: "killed at a commit that was ahead of the outputs", Tried: commitsAhead, Script: playAhead, Lenient: always, Breaks: losses,
+	Name: faultAhead, Class: cell.ClassStop, Verb: "was", Moment: "killed at a commit that was ahead of the outputs", Tried: commitsAhead, Script: playAhead, Lenient: always, Wrong: losses,
 	Applies: readsInBatches,
 	Cells: func(profile *trial.Profile) ([]trial.Trial, []trial.Untried) {
 		if why := whyNotAhead(profile); why != nil {

@@ -13,7 +13,7 @@ const faultAlone = "alone"
 // because the buffer is then empty at every commit.
 var aloneFault = &Fault{
 	Name: faultAlone, Class: cell.ClassStop, Verb: "was", Moment: "killed at the commit of a record that came alone", Tried: "a kill at the commit of a single record", Untried: commitsAhead,
-	Slow: true, Lenient: always, Breaks: losses, Applies: readsInBatches,
+	Slow: true, Lenient: always, Wrong: losses, Applies: readsInBatches,
 	Cells: func(profile *trial.Profile) ([]trial.Trial, []trial.Untried) {
 		if why := whyNotAhead(profile); why != nil {
 			return nil, why

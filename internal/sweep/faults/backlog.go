@@ -15,7 +15,7 @@ var backlogFault = &Fault{
 	Name: FaultBacklog, Class: cell.ClassStop, Moment: "input was waiting before the first start", Tried: "a backlog",
 	// Where a share group begins is a config of the user's cluster, which the service cannot set.
 	OnRequest: (*trial.Profile).IsShareConsumer,
-	Lenient:   isInApplication, Breaks: damage,
+	Lenient:   isInApplication, Wrong: damage,
 	AtRequest: &AtRequest{Moment: "a record was waiting for " + trial.TheProcess + ", whose group had no commit yet", Cells: backlogAtRequest, Before: (*play.RequestPlayer).KeepDown},
 	Cells: func(profile *trial.Profile) ([]trial.Trial, []trial.Untried) {
 		if profile.Records == 0 {

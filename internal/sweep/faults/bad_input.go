@@ -29,7 +29,7 @@ func badInputFault(name string, value []byte) *Fault {
 	what := cell.BadRecords[name]
 	return &Fault{
 		Name: name, Moment: "the input had " + what, Tried: "bad input", Class: cell.ClassBadInput,
-		Aim: shortfall.Aim{Goal: pace.PastBadRecord, Compare: lostByWords}, Slow: true, Lenient: always, Breaks: losses, TestsRetries: true,
+		Aim: shortfall.Aim{Goal: pace.PastBadRecord, Compare: lostByWords}, Slow: true, Lenient: always, Wrong: losses, TestsRetries: true,
 		AtRequest: &AtRequest{Moment: trial.TheProcess + " got " + what + " before a good one", Cells: badRecordCells(name), Before: func(q *play.RequestPlayer) { q.InjectBad(value) }},
 		Cells: func(profile *trial.Profile) ([]trial.Trial, []trial.Untried) {
 			switch {

@@ -15,7 +15,7 @@ import (
 
 var cutFault = &Fault{
 	Name: string(dependency.Cut), Class: cell.ClassFailure, Needs: trial.NeedsWrite, Moment: "the connection was cut {}", Script: playCall,
-	Lenient: isAtStream, Breaks: damage, Untried: "calls that fail", Applies: writesToDependency,
+	Lenient: isAtStream, Wrong: damage, Untried: "calls that fail", Applies: writesToDependency,
 	AtRequest: &AtRequest{
 		Moment: "the connection of " + trial.TheProcess + " was cut {}",
 		Cells: func(profile *trial.Profile) ([]trial.Trial, []trial.Untried) {

@@ -130,7 +130,7 @@ func judgeDeadLetter(r *recording.Recording, b *baseline.Baseline) []judge.Probl
 	}
 	why := phrase.MissingIn(d.Sink) + ", and committed after the write of its dead letter had failed"
 	return []judge.Problem{{
-		Outcome: cell.Lost, Breaks: true, Sink: phrase.UserName(d.Sink), Records: 1, Text: subject + why, Cause: why, Mistake: cause.DropsDeadLetter,
+		Outcome: cell.Lost, IsWrong: true, Sink: phrase.UserName(d.Sink), Records: 1, Text: subject + why, Cause: why, Mistake: cause.DropsDeadLetter,
 		Advice: cause.DeadLetterAdvice(r, d.Sink),
 	}}
 }

@@ -16,7 +16,7 @@ const deadlockTried = "a deadlock"
 // error of the server for a bad record.
 var deadlockFault = &Fault{
 	Name: cell.Deadlock, Class: cell.ClassFailure, Needs: trial.NeedsWrite, Moment: "a deadlock came {}", Tried: deadlockTried,
-	Applies: writesToDatabase, Cells: deadlockCells, Script: playCall, Lenient: always, Breaks: damage, MayGiveUp: true,
+	Applies: writesToDatabase, Cells: deadlockCells, Script: playCall, Lenient: always, Wrong: damage, MayGiveUp: true,
 	AtRequest: &AtRequest{Moment: trial.TheProcess + " met a deadlock {}", Cells: deadlockAtRequest},
 	Cause:     causeOfDeadlock,
 }

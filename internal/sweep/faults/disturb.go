@@ -19,7 +19,7 @@ var disturbFault = &Fault{
 	Applies: func(profile *trial.Profile) bool {
 		return profile.Disturbs && profile.Request != nil && profile.Reads()
 	},
-	Lenient: func(c cell.Cell) bool { return c.API == "start" }, Breaks: damage,
+	Lenient: func(c cell.Cell) bool { return c.API == "start" }, Wrong: damage,
 	Cells: func(profile *trial.Profile) ([]trial.Trial, []trial.Untried) {
 		switch {
 		case !profile.Disturbs:

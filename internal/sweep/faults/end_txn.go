@@ -35,7 +35,7 @@ var (
 
 // endTxnFault completes a fault that hits an EndTxn.
 func endTxnFault(phase string, action trial.Action, f Fault) *Fault {
-	f.Class, f.Needs, f.Lenient, f.Breaks = cell.ClassFailure, trial.NeedsWrite, always, damage
+	f.Class, f.Needs, f.Lenient, f.Wrong = cell.ClassFailure, trial.NeedsWrite, always, damage
 	f.Owns = func(c cell.Cell) bool { return c.API == "end_txn" && c.Phase == phase }
 	f.Applies = func(profile *trial.Profile) bool { return profile.TxnEnds > 0 }
 	f.Cells = func(profile *trial.Profile) ([]trial.Trial, []trial.Untried) {

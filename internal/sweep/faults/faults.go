@@ -121,8 +121,8 @@ type Fault struct {
 	// Parts returns the plainer cells that fail a program in the same way as a lenient one. What allows or skips one of them covers that cell, too,
 	// and so does a bug that an earlier report has after its class of fault. It may be nil.
 	Parts func(cell.Cell) []cell.Cell
-	// Breaks has the outcomes that break a lenient cell. If it is nil, all may.
-	Breaks []cell.Outcome
+	// Wrong has the outcomes that are wrong in a lenient cell. If it is nil, all may be.
+	Wrong []cell.Outcome
 	// MayGiveUp says that a correct program may give the record up, as when the fault outlasts its retries. So --forbid does not count what its cells show.
 	MayGiveUp bool
 	// BlockNote names the note for a program that stops at the bad record, if that is not note.Blocked. It can be forbidden in spite of MayGiveUp.
@@ -233,13 +233,13 @@ func RulesOf(b *baseline.Baseline, c cell.Cell) *judge.Rules {
 	rules := &judge.Rules{Moment: MomentOf(c, CallOf(&b.Profile, c)), Class: f.Class, MayGiveUp: f.MayGiveUp, BlockNote: f.BlockNote}
 	if b.Program.KeepsRunning() { // for a program that ends, ended.Judge has the rules
 		rules.Aim, rules.Cause, rules.Judge, rules.Notes, rules.CopiedIDs = f.Aim, f.Cause, f.Judge, f.Notes, f.CopiedIDs
-		rules.IsLenient, rules.Breaks = f.IsLenient(c), f.Breaks
+		rules.IsLenient, rules.Wrong = f.IsLenient(c), f.Wrong
 	}
-	if isOfFurtherKind(c) && rules.Breaks == nil {
-		rules.Breaks = damage
+	if isOfFurtherKind(c) && rules.Wrong == nil {
+		rules.Wrong = damage
 	}
 	if b.Profile.IsAtTopicEnd(c) {
-		rules.Breaks = append(slices.Clip(damage), cell.Hung)
+		rules.Wrong = append(slices.Clip(damage), cell.Hung)
 	}
 	return rules
 }

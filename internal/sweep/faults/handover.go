@@ -21,7 +21,7 @@ const staleCache = "a cache that is stale after a rebalance"
 var handoverFault = &Fault{
 	Name: faultHandover, Class: cell.ClassStop, Moment: "partitions moved to a second instance and back, and the group rebalanced", Tried: "partitions that leave and come back",
 	Applies: mayRunTwice,
-	Cells:   handoverCells, Script: playHandover, Cause: causeOfRebalance, TwoInstances: true, Slow: true, Lenient: always, Breaks: damage,
+	Cells:   handoverCells, Script: playHandover, Cause: causeOfRebalance, TwoInstances: true, Slow: true, Lenient: always, Wrong: damage,
 }
 
 // EnoughRecords is the size of an input that fills the small buffers of a client library.

@@ -17,7 +17,7 @@ var killFault = &Fault{
 	Name: cell.Kill, Class: cell.ClassStop, Needs: trial.NeedsWrite, Verb: "was", Moment: "killed {}", Tried: killsTried, Cells: killCells, Script: playKill,
 	Untried: "kills", Applies: writesToBroker,
 	AtRequest: &AtRequest{Moment: trial.TheProcess + " was killed {}", Tried: killsTried, Cells: killsAtRequest, AtTrap: killHeld},
-	Lenient:   isBeforeFirstCommit, Breaks: damage,
+	Lenient:   isBeforeFirstCommit, Wrong: damage,
 }
 
 // killInFlight keeps a Produce request in flight before the kill, so that a program that does not wait for the

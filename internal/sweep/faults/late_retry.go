@@ -19,7 +19,7 @@ const lateRetryTried = "a failed write before a newer record for its row"
 // lateRetryFault fails a write, and at once feeds the next record for the same row. A retry that comes after that one leaves the old
 // value, and the input ends before a third record could repair it.
 var lateRetryFault = &Fault{
-	Name: faultLateRetry, Class: cell.ClassFailure, Needs: trial.NeedsWrite, Applies: never, Slow: true, Lenient: always, Breaks: damage,
+	Name: faultLateRetry, Class: cell.ClassFailure, Needs: trial.NeedsWrite, Applies: never, Slow: true, Lenient: always, Wrong: damage,
 	Moment: "an error came {}, and a newer record for its row followed", Tried: lateRetryTried, Cells: lateRetryCells,
 	Script: func(p *play.Player) {
 		p.Begin()

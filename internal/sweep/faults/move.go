@@ -31,7 +31,7 @@ var (
 	}
 	moveInputFault = &Fault{
 		Name: cell.Move, Class: cell.ClassFailure, Moment: "a leader of the input moved {}", Tried: movedLeaders, Script: playRule,
-		Owns: func(c cell.Cell) bool { return c.API == "fetch" }, Lenient: always, Breaks: damage, MayGiveUp: true,
+		Owns: func(c cell.Cell) bool { return c.API == "fetch" }, Lenient: always, Wrong: damage, MayGiveUp: true,
 		Applies: func(profile *trial.Profile) bool { return profile.Brokers > 1 && !profile.Upstream && profile.Reads() },
 		Cells: func(profile *trial.Profile) ([]trial.Trial, []trial.Untried) {
 			return atCluster(profile, cell.Move, profile.FetchTarget()), nil

@@ -39,7 +39,7 @@ func judgeOrder(_ *recording.Recording, b *baseline.Baseline) (all []judge.Probl
 		}
 		why := "out of order in " + phrase.SinkName(d.Sink) + ", and no fault is needed for that"
 		all = append(all, judge.Problem{
-			Outcome: cell.Reordered, Breaks: true, Sink: phrase.UserName(d.Sink), Records: d.Records, Names: judge.NamesOf(&d.Finding),
+			Outcome: cell.Reordered, IsWrong: true, Sink: phrase.UserName(d.Sink), Records: d.Records, Names: judge.NamesOf(&d.Finding),
 			Text: phrase.RecordsText(b.Spec.Input.Index, &d.Finding) + ": " + why, Cause: why, Mistake: cause.SharesKey,
 			Advice: "handle the records of one key one after the other: in a pool, choose the worker by the key or by the partition",
 		})

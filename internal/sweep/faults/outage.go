@@ -22,7 +22,7 @@ import (
 var callOutageFault = &Fault{
 	Name: cell.Outage, Class: cell.ClassFailure, Needs: trial.NeedsWrite, Moment: "an outage began {}", Tried: "an outage of a dependency",
 	Owns: func(c cell.Cell) bool { return c.API != "produce" }, Applies: writesToDependency,
-	Cells: outageCells, Script: playOutage, Slow: true, Lenient: always, Breaks: damage, MayGiveUp: true, TestsRetries: true,
+	Cells: outageCells, Script: playOutage, Slow: true, Lenient: always, Wrong: damage, MayGiveUp: true, TestsRetries: true,
 	AtRequest: &AtRequest{Moment: "an outage began for " + trial.TheProcess + " {}", Cells: outagesAtRequest, AtTrap: (*play.RequestPlayer).AwaitOutage},
 	Cause: func(e *cause.Evidence) *cause.Cause {
 		if !isCommittedPastFailure(e) || e.Rec.Life(e.Commit.Life).End == lifecycle.Exited {

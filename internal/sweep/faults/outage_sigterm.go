@@ -16,7 +16,7 @@ var outageSigtermFault = &Fault{
 	Name: cell.SigtermInOutage, Class: cell.ClassFailure, Needs: trial.NeedsWrite, Tried: "SIGTERM during an outage",
 	Moment:  "an outage began {}, and " + trial.TheProcess + " got SIGTERM during it",
 	Applies: func(profile *trial.Profile) bool { return profile.Request == nil && writesToDependency(profile) },
-	Cells:   outageSigtermCells, Cause: causeAtShutdown, Slow: true, Lenient: always, Breaks: losses, MayGiveUp: true, TestsRetries: true,
+	Cells:   outageSigtermCells, Cause: causeAtShutdown, Slow: true, Lenient: always, Wrong: losses, MayGiveUp: true, TestsRetries: true,
 	Parts: func(c cell.Cell) []cell.Cell {
 		sigterm := cell.New("fetch", cell.After, faultSigterm, cell.First, "")
 		sigterm.Process = c.Process

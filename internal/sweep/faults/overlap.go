@@ -41,7 +41,7 @@ func overlapFault(name, tried, moment, whyNot string) *Fault {
 		return all, nil
 	}
 	return &Fault{
-		Name: name, Class: cell.ClassTwoRequests, Needs: trial.NeedsWrite, Tried: tried, Moment: moment, Lenient: always, Breaks: damage,
+		Name: name, Class: cell.ClassTwoRequests, Needs: trial.NeedsWrite, Tried: tried, Moment: moment, Lenient: always, Wrong: damage,
 		Applies:   never, // cells says why an application has none
 		AtRequest: &AtRequest{Cells: cells},
 	}

@@ -20,7 +20,7 @@ const overtakenWrite = "a slow write that a commit overtakes"
 // the write is dropped.
 var overtakenFault = &Fault{
 	Name: faultOvertaken, Class: cell.ClassStop, Moment: "an offset was committed during a delay {}, and the program was killed", Tried: overtakenWrite,
-	Cells: overtakenCells, Script: playOvertaken, Slow: true, Lenient: always, Breaks: losses, Cause: causeOfOvertaken,
+	Cells: overtakenCells, Script: playOvertaken, Slow: true, Lenient: always, Wrong: losses, Cause: causeOfOvertaken,
 	// In an application, the kill before a consumer's call waits for such a commit.
 	Applies: func(profile *trial.Profile) bool {
 		if profile.Request == nil {

@@ -21,7 +21,7 @@ import (
 // pauseFault makes a zombie: an instance is paused, another takes over its partitions, and the first goes on where it was.
 var pauseFault = &Fault{
 	Name: cell.Pause, Class: cell.ClassPause, Verb: "was", Moment: "paused {} while a second instance took over", Tried: "a pause while a second instance takes over", Cells: pauseCells, Script: playPause, Cause: causeOfZombie,
-	TwoInstances: true, Slow: true, Lenient: always, Breaks: damage,
+	TwoInstances: true, Slow: true, Lenient: always, Wrong: damage,
 	AtRequest: &AtRequest{
 		Moment: trial.TheProcess + " was paused before its first write while a second instance took over",
 		Cells: func(profile *trial.Profile) ([]trial.Trial, []trial.Untried) {

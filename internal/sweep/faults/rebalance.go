@@ -31,7 +31,7 @@ var rebalanceFault = &Fault{
 		rebalance(p, p.Spec.Input.Thirds(2))
 		p.Finish()
 	},
-	Lenient: isInApplication, Breaks: damage,
+	Lenient: isInApplication, Wrong: damage,
 	AtRequest: &AtRequest{
 		Moment: "the group of " + trial.TheProcess + " rebalanced while it worked on the record",
 		Cells: func(profile *trial.Profile) ([]trial.Trial, []trial.Untried) {

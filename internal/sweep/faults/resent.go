@@ -24,7 +24,7 @@ const (
 // another after a restart. The first copy is the control of the second.
 var resentFault = &Fault{
 	Name: faultResent, Class: cell.ClassStop, Moment: "a handled record came again at a new offset, before and after a restart", Tried: resentTried,
-	Script: playResent, Judge: judge.ProblemsOfResent, Notes: judge.NotesOfResent, Slow: true, Lenient: always, Breaks: damage,
+	Script: playResent, Judge: judge.ProblemsOfResent, Notes: judge.NotesOfResent, Slow: true, Lenient: always, Wrong: damage,
 	Applies: func(profile *trial.Profile) bool { return profile.Reads() && profile.ForbidsDuplicates },
 	Cells: func(profile *trial.Profile) ([]trial.Trial, []trial.Untried) {
 		switch {

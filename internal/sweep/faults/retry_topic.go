@@ -28,7 +28,7 @@ const faultRetryTopic = "retry-topic"
 var retryTopicFault = &Fault{
 	Name: faultRetryTopic, Class: cell.ClassStop, Needs: trial.NeedsWrite, Moment: "a failure {} sent a record to a retry topic, and its next call was held", Tried: "a slow retry", Untried: "a retry topic",
 	Cells: retryTopicCells, Script: playRetryTopic, Follows: showsRetryTopic, Applies: func(profile *trial.Profile) bool { return profile.Reads() && writesToDependency(profile) },
-	Lenient: always, Breaks: losses,
+	Lenient: always, Wrong: losses,
 	// A retry topic changes the order of the work, and with it fields such as a running total. With Compare, those are not judged.
 	Aim: shortfall.Aim{Compare: func(b *baseline.Baseline, outputs compare.Run) []compare.Finding { return b.Reference.Compare(outputs) }},
 }

@@ -23,7 +23,7 @@ const (
 // sideBySideFault lets two instances run, and nothing fails. They start together, so that their timers are due together.
 var sideBySideFault = &Fault{
 	Name: faultSideBySide, Class: cell.ClassTwoInstances, Moment: "two instances ran side by side", Tried: sideBySide,
-	Script: playSideBySide, Cause: causeOfTwoInstances, TwoInstances: true, Slow: true, Lenient: always, Breaks: damage,
+	Script: playSideBySide, Cause: causeOfTwoInstances, TwoInstances: true, Slow: true, Lenient: always, Wrong: damage,
 	Applies: mayRunTwice,
 	Cells: func(profile *trial.Profile) ([]trial.Trial, []trial.Untried) {
 		switch {

@@ -35,7 +35,7 @@ type Rules struct {
 	MayGiveUp bool   // the fault outlasts the retries of a correct program
 	BlockNote string // "" for note.Blocked
 	IsLenient bool
-	Breaks    []cell.Outcome // the outcomes that break a lenient cell; nil for all
+	Wrong     []cell.Outcome // the outcomes that are wrong in a lenient cell; nil for all
 }
 
 // A Decision is what one run of a cell shows, before any flag or earlier report allows a problem.
@@ -94,9 +94,9 @@ func Decide(r *recording.Recording, b *baseline.Baseline, rules *Rules) *Decisio
 	return decision
 }
 
-// doubtAfterRefusal leaves a broken cell undecided if the program was kept from a server that it needs only after a fault, as for its dead letters.
+// doubtAfterRefusal leaves a wrong cell undecided if the program was kept from a server that it needs only after a fault, as for its dead letters.
 func doubtAfterRefusal(decision *Decision, r *recording.Recording) {
-	i := slices.IndexFunc(decision.Problems, func(p Problem) bool { return p.Breaks })
+	i := slices.IndexFunc(decision.Problems, func(p Problem) bool { return p.IsWrong })
 	if i < 0 || len(r.Refused) == 0 {
 		return
 	}

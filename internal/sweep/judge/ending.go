@@ -33,7 +33,7 @@ func problemsOfEnding(decision *Decision, r *recording.Recording, b *baseline.Ba
 		return []Problem{p}
 	case r.Ending == recording.Crashing:
 		return []Problem{{
-			Outcome: cell.ProgramFailed, Breaks: true, Advice: "read its output: the fault is over, so the program should recover",
+			Outcome: cell.ProgramFailed, IsWrong: true, Advice: "read its output: the fault is over, so the program should recover",
 			Text: fmt.Sprintf("%s exited %d times in a row without any work, last with exit code %d", phrase.NameOf(r.Crashing), r.Failures+1, r.ExitCode),
 		}}
 	case r.Ending == recording.TimedOut && r.Failing != nil:
@@ -41,7 +41,7 @@ func problemsOfEnding(decision *Decision, r *recording.Recording, b *baseline.Ba
 	case r.Ending == recording.TimedOut && b.Profile.IsAtTopicEnd(r.Cell):
 		return []Problem{hungAtTopicEnd(b, r.Detail)}
 	case r.Ending == recording.TimedOut:
-		return []Problem{{Outcome: cell.Hung, Breaks: true, Text: "the program did not finish: " + r.Detail, Advice: "read its output; if it only needs longer, raise --timeout"}}
+		return []Problem{{Outcome: cell.Hung, IsWrong: true, Text: "the program did not finish: " + r.Detail, Advice: "read its output; if it only needs longer, raise --timeout"}}
 	case r.Ending == recording.Stuck:
 		return []Problem{stuckAtGap(r)}
 	case neededRestart && commitsBehindWork(r):
@@ -114,7 +114,7 @@ func commitsBehindWork(r *recording.Recording) bool {
 // stalled is the problem of a program that has finished its work only after an extra restart.
 func stalled(r *recording.Recording, isStrict bool, wait time.Duration) Problem {
 	p := Problem{
-		Outcome: cell.Stalled, Breaks: isStrict,
+		Outcome: cell.Stalled, IsWrong: isStrict,
 		Text: fmt.Sprintf("the program ran on and did nothing for %s, until it was started again", r.Stalled.Round(time.Second)),
 	}
 	if hasSkippedRecord(r) {
@@ -149,7 +149,7 @@ func isStopWithoutFault(a trace.Act) bool { return a.Kind == trace.Stopped && a.
 func hungAtError(r *recording.Recording) Problem {
 	cause := r.Failing.String()
 	return Problem{
-		Outcome: cell.Hung, Breaks: true, Text: "the program did not finish: " + cause, Cause: cause,
+		Outcome: cell.Hung, IsWrong: true, Text: "the program did not finish: " + cause, Cause: cause,
 		Key: fmt.Sprint(r.Failing.Process, "\n", r.Failing.Dependency, "\n", r.Failing.Error),
 	}
 }
@@ -157,7 +157,7 @@ func hungAtError(r *recording.Recording) Problem {
 // stuckAtGap is the problem of a program that does not get past a gap in the offsets.
 // For example, the records have the offsets 4 and 6, and 5 is a transaction marker. The program commits 5, and waits for a record there.
 func stuckAtGap(r *recording.Recording) Problem {
-	p := Problem{Outcome: cell.Stalled, Breaks: true, Text: "the program stopped before the end of its input: cause unknown"}
+	p := Problem{Outcome: cell.Stalled, IsWrong: true, Text: "the program stopped before the end of its input: cause unknown"}
 	for _, at := range r.Fed {
 		if committed := r.Trace.Inputs[at.Partition].Committed; committed > 0 && committed == at.Offset-1 {
 			p.Text = "the program commits " + at.Partition.String() + " no further than to an offset that a transaction marker has"

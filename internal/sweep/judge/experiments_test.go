@@ -44,7 +44,7 @@ func TestFieldsWithOneDoubtAreOneWarning(t *testing.T) {
 		return excusedProblem(cause.NewEvidence(&recording.Recording{}, nil, b, &f), x.excuse())
 	}
 	bank, currency, other := warning("orders", "bank"), warning("orders", "currency"), warning("refunds", "bank")
-	if bank.Outcome != cell.Undecided || bank.CauseKey() != currency.CauseKey() || bank.CauseKey() == other.CauseKey() {
-		t.Errorf("%s has the keys %q, %q and %q", bank.Outcome, bank.CauseKey(), currency.CauseKey(), other.CauseKey())
+	if bank.Outcome != cell.Undecided || bank.Key != currency.Key || bank.Key == other.Key {
+		t.Errorf("%s has the keys %q, %q and %q", bank.Outcome, bank.Key, currency.Key, other.Key)
 	}
 }

@@ -55,7 +55,7 @@ func Explain(decision *Decision, r *recording.Recording, b *baseline.Baseline, f
 			continue
 		}
 		p := problemOf(e, why, decision.wait)
-		p.Breaks, p.Unproven = g.excuse == nil, g.unproven
+		p.IsWrong, p.Unproven = g.excuse == nil, g.unproven
 		p.AddReason(g.hint)
 		if why.Mark != "" {
 			cause.MarkCommit(decision.Events, e.Commit, why.Mark)
@@ -65,7 +65,7 @@ func Explain(decision *Decision, r *recording.Recording, b *baseline.Baseline, f
 	return all
 }
 
-// problemOf returns the problem for a finding and its cause. The caller decides whether it breaks the cell.
+// problemOf returns the problem for a finding and its cause. The caller decides whether it is wrong.
 func problemOf(e *cause.Evidence, why *cause.Cause, wait time.Duration) Problem {
 	f := e.Finding
 	p := Problem{

@@ -21,7 +21,7 @@ import (
 func judgeError(decision *Decision, r *recording.Recording, isLenient bool) {
 	switch {
 	case !isLenient:
-		decision.Problems = []Problem{{Outcome: cell.CouldNotRun, Breaks: true, Text: r.Error}}
+		decision.Problems = []Problem{{Outcome: cell.CouldNotRun, IsWrong: true, Text: r.Error}}
 	case r.Reached:
 		decision.Problems = []Problem{{
 			Outcome: cell.Undecided, Text: "the fault has happened, but the run could not be finished: " + r.Error,
@@ -155,14 +155,14 @@ func compareOutputs(decision *Decision, r *recording.Recording, b *baseline.Base
 	return differences, wrongFields
 }
 
-// applyLeniency lets only the outcomes in Breaks break a lenient cell.
+// applyLeniency lets only the outcomes in Wrong be wrong in a lenient cell.
 func (f *Rules) applyLeniency(problems []Problem) {
 	for i, p := range problems {
-		isAllowed := f.Breaks != nil && !slices.Contains(f.Breaks, p.Outcome)
+		isAllowed := f.Wrong != nil && !slices.Contains(f.Wrong, p.Outcome)
 		isTooHigh := p.Direction == phrase.Direction(true)
 		mayCountBadRecord := f.Goal == pace.PastBadRecord && isTooHigh // a count of records may include the bad record that the cell adds
 		if isAllowed || mayCountBadRecord {
-			problems[i].Breaks = false
+			problems[i].IsWrong = false
 		}
 	}
 }

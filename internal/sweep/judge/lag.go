@@ -39,7 +39,7 @@ func Lag(r *recording.Recording, b *baseline.Baseline) []Problem {
 	} else {
 		return nil
 	}
-	p.Breaks, p.Mistake, p.Advice = true, cause.NeedsOrder, lagAdvice
+	p.IsWrong, p.Mistake, p.Advice = true, cause.NeedsOrder, lagAdvice
 	return []Problem{p}
 }
 

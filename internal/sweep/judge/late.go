@@ -20,7 +20,7 @@ func LateWait(problems []Problem, r *recording.Recording, b *baseline.Baseline) 
 		return 0
 	}
 	for _, p := range problems {
-		if !p.Breaks || !isExtra(p.Finding) {
+		if !p.IsWrong || !isExtra(p.Finding) {
 			continue
 		}
 		if isShownRepeat(&p, r, b) {

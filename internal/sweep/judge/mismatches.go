@@ -14,7 +14,7 @@ import (
 
 // This file is the last check of a cell that would pass: its outputs, as a multiset, must be those without faults.
 
-func isAllowedDuplicate(p Problem) bool { return p.Outcome == cell.Duplicated && !p.Breaks }
+func isAllowedDuplicate(p Problem) bool { return p.Outcome == cell.Duplicated && !p.IsWrong }
 
 // mismatches returns an undecided problem for each sink that differs in a way that no other comparison has found, and so no excuse explains.
 func mismatches(b *baseline.Baseline, differences *classified, wrongFields []compare.Difference) (all []Problem) {

@@ -1,10 +1,6 @@
 package judge
 
 import (
-	"cmp"
-	"fmt"
-	"strings"
-
 	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
@@ -14,10 +10,10 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/program/logs"
 )
 
-// A Problem is one thing that is wrong in a cell, or that is worth knowing.
+// A Problem is one thing that is wrong in a cell, or that is worth knowing. Whether it fails the sweep is up to result.Problem.
 type Problem struct {
 	Outcome  cell.Outcome `json:"outcome"`
-	Breaks   bool         `json:"breaks"`
+	IsWrong  bool         `json:"-"`              // the program has not kept its promise
 	Sink     string       `json:"sink,omitempty"` // a topic, or effects
 	Records  int          `json:"records,omitempty"`
 	Names    []string     `json:"names,omitempty"` // of the first records
@@ -30,7 +26,6 @@ type Problem struct {
 
 	Mistake cause.Mistake `json:"mistake,omitempty"` // "" if the cause is unknown
 	Process string        `json:"process,omitempty"` // that has to change, if the program has named ones
-	Number  int           `json:"finding,omitempty"` // of its finding, from 1
 
 	Kind string `json:"kind,omitempty"` // the label of its record's or request's kind, if the input has several
 
@@ -38,13 +33,9 @@ type Problem struct {
 	Story     *story.Story `json:"story,omitempty"`     // of its first record
 	Log       *logs.Quote  `json:"log,omitempty"`       // nil if the program has printed nothing new after the fault
 
-	// With an earlier report, a problem breaks nothing if that has it, or if only one run has shown it.
-	Known       bool `json:"known,omitempty"`
-	Unconfirmed bool `json:"unconfirmed,omitempty"`
-
 	Key             string           `json:"-"` // is equal for problems with one cause but no Mistake; "" to go by Cause and Advice
-	Warns           bool             `json:"-"` // it is a finding although it breaks nothing
-	Unproven        string           `json:"-"` // why a correct program may have it, too, or ""; it then breaks only with --forbid unproven
+	Warns           bool             `json:"-"` // it is a finding although it is not wrong
+	Unproven        string           `json:"-"` // why a correct program may have it, too, or ""
 	IsExempt        bool             `json:"-"` // from --forbid undecided, because the doubt comes only from a record that the sweep has added
 	Reach           cause.Reach      `json:"-"`
 	LeadsToRetry    bool             `json:"-"` // its advice does, see cause.WithFailureRule
@@ -53,7 +44,6 @@ type Problem struct {
 	Finding         *compare.Finding `json:"-"` // of a service, that it is made from
 	HasHoles        bool             `json:"-"` // it has no story, or one with calls of unknown records
 	Aliases         []Alias          `json:"-"`
-	KnownAs         *Alias           `json:"-"` // in the earlier report, or nil
 	unblamed        string           // Text of a wrong value, without the record to blame
 	Handler         Handler          `json:"-"`
 
@@ -71,21 +61,6 @@ type Problem struct {
 type Handler struct {
 	Kind lists.Position // of its record or request
 	Like lists.Position // the first kind with the same steps
-}
-
-// Lines returns a problem for the report of its cell, without advice that the report already has.
-func (p *Problem) Lines(report string) string {
-	var lines []string
-	if p.Text != "" {
-		lines = append(lines, string(p.Outcome)+"  "+p.Text)
-	}
-	if p.Evidence != "" {
-		lines = append(lines, "  "+p.Evidence)
-	}
-	if p.Advice != "" && !strings.Contains(report, p.Advice) {
-		lines = append(lines, "  to do: "+p.Advice)
-	}
-	return strings.Join(lines, "\n")
 }
 
 // SetBecause sets Because, and keeps its clauses.
@@ -107,30 +82,7 @@ func (p *Problem) completeAdvice() {
 	}
 }
 
-// CauseKey is equal for problems that have one cause.
-func (p *Problem) CauseKey() string {
-	isWarning := !p.Breaks && !p.IsBug()
-	if isWarning && p.Advice != "" { // the text names the output, and one doubt may be about several
-		return fmt.Sprint(p.Outcome, "\n", p.Process, "\n", cmp.Or(p.Key, p.Advice))
-	}
-	if p.Outcome == cell.Lost && p.Mistake != "" && p.Mistake.IsOfHandler() { // the write of each output may have the mistake on its own
-		return fmt.Sprint(p.IsBug(), p.Process, "\n", p.Mistake, "\n", p.Sink)
-	}
-	if p.Mistake != "" {
-		return fmt.Sprint(p.IsBug(), p.Process, "\n", p.Mistake)
-	}
-	return fmt.Sprint(p.Outcome, "\n", p.Breaks, p.Known, p.Unconfirmed, "\n", cmp.Or(p.Key, p.Cause+"\n"+p.Advice))
-}
-
 // IsWithoutRecovery reports whether the program has failed or hung.
 func (p *Problem) IsWithoutRecovery() bool {
 	return p.Outcome == cell.Hung || p.Outcome == cell.ProgramFailed
-}
-
-// IsBug reports whether a problem is a bug of the program: it breaks its cell, or would without --baseline.
-func (p *Problem) IsBug() bool {
-	if p.Outcome == cell.CouldNotRun {
-		return false
-	}
-	return p.Breaks || p.Known || p.Unconfirmed
 }

@@ -9,7 +9,6 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline/shortfall"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare/phrase"
-	"github.com/fencepostmq/fencepost/internal/sweep/judge/cause"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trace"
@@ -17,37 +16,19 @@ import (
 	"github.com/fencepostmq/fencepost/internal/verdict"
 )
 
-func TestAdviceIsGivenOnce(t *testing.T) {
-	p := Problem{Advice: "set acks=all"}
-	if first, again := p.Lines(""), p.Lines("to do: set acks=all"); first != "  to do: set acks=all" || again != "" {
-		t.Errorf("got %q, and %q after a report that has the advice", first, again)
-	}
-}
-
-func TestOneMistakeIsOneCause(t *testing.T) {
-	lost := Problem{Outcome: cell.Lost, Breaks: true, Mistake: cause.CommitsEarly, Cause: "committed before the effect"}
-	wrong := Problem{Outcome: cell.WrongValue, Breaks: true, Mistake: cause.CommitsEarly, Cause: "committed before the update"}
-	if lost.CauseKey() != wrong.CauseKey() {
-		t.Error("one mistake has two causes")
-	}
-	if lost.Mistake, wrong.Mistake = "", ""; lost.CauseKey() == wrong.CauseKey() {
-		t.Error("two problems without a mistake have one cause")
-	}
-}
-
 func TestLeniency(t *testing.T) {
 	problems := []Problem{
-		{Outcome: cell.Lost, Breaks: true},
-		{Outcome: cell.Duplicated, Breaks: true},
-		{Outcome: cell.WrongValue, Breaks: true, Direction: phrase.Direction(false)},
-		{Outcome: cell.WrongValue, Breaks: true, Direction: phrase.Direction(true)}, // it may count the bad record
+		{Outcome: cell.Lost, IsWrong: true},
+		{Outcome: cell.Duplicated, IsWrong: true},
+		{Outcome: cell.WrongValue, IsWrong: true, Direction: phrase.Direction(false)},
+		{Outcome: cell.WrongValue, IsWrong: true, Direction: phrase.Direction(true)}, // it may count the bad record
 	}
-	rules := &Rules{Breaks: []cell.Outcome{cell.Lost, cell.WrongValue}}
+	rules := &Rules{Wrong: []cell.Outcome{cell.Lost, cell.WrongValue}}
 	rules.Goal = pace.PastBadRecord
 	rules.applyLeniency(problems)
 	for i, want := range []bool{true, false, true, false} {
-		if p := problems[i]; p.Breaks != want {
-			t.Errorf("%s %s: breaks is %v", p.Outcome, p.Direction, p.Breaks)
+		if p := problems[i]; p.IsWrong != want {
+			t.Errorf("%s %s: IsWrong is %v", p.Outcome, p.Direction, p.IsWrong)
 		}
 	}
 }

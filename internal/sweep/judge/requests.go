@@ -142,7 +142,7 @@ func (end *endState) problems() []Problem {
 		if merged[0].Kind == compare.WrongValue {
 			p = end.wrongValue(merged)
 		}
-		p.Breaks = false
+		p.IsWrong = false
 		all = append(all, p)
 	}
 	return all
@@ -180,7 +180,7 @@ func (end *endState) excusedProblem(g excused) Problem {
 		Outcome: g.outcome, Sink: phrase.UserName(g.sink), Advice: g.advice, Offer: g.offer, MayBeOnlyLogged: g.mayBeOnlyLogged,
 		Text: end.subject(g.request) + ", and " + g.why, Key: string(g.outcome) + g.advice,
 	}
-	p.Breaks = g.outcome == cell.Stalled && end.base.Survey.Criteria.Strict // --strict does not excuse a stall
+	p.IsWrong = g.outcome == cell.Stalled && end.base.Survey.Criteria.Strict // --strict does not excuse a stall
 	if len(g.differences) > 0 {
 		p.Text += ": " + end.differenceText(g.request, state.Merge(g.differences))
 	}

@@ -81,7 +81,7 @@ func sinksOf(all []state.Difference) (sinks []string) {
 func (end *endState) problem(o cell.Outcome, request int, d state.Difference, what string, c cause.Cause) Problem {
 	r, harm := end.Requests[request], harmOf(o)
 	p := Problem{
-		Outcome: o, Breaks: true, Sink: phrase.UserName(d.Sink), Records: d.Rows, Names: []string{r.String()},
+		Outcome: o, IsWrong: true, Sink: phrase.UserName(d.Sink), Records: d.Rows, Names: []string{r.String()},
 		Advice: c.Advice, Mistake: c.Mistake, Process: c.Process, Reach: c.Reach, LeadsToRetry: c.Retries,
 		Text:  end.subject(request) + what + ": " + end.rules.Moment,
 		Cause: r.Route + " " + end.rec.Requests.Exchanges[request].String() + what,

@@ -43,7 +43,7 @@ func judgeLag(decision *Decision, r *recording.Recording, b *baseline.Baseline) 
 			p.AddReason(c.Text)
 			continue
 		}
-		p.Breaks = true // also a dead letter or a stall, because nothing is wrong with the early event
+		p.IsWrong = true // also a dead letter or a stall, because nothing is wrong with the early event
 		p.Mistake, p.Process, p.Reach, p.LeadsToRetry = c.Mistake, c.Process, c.Reach, false
 		p.ReplaceAdvice(c.Advice)
 		p.SetBecause(phrase.Say(c.Text))

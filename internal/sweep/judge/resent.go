@@ -159,7 +159,7 @@ func problemsAfterRestart(r *recording.Recording, b *baseline.Baseline) (all []P
 		index, why := b.Spec.Input.Index, cause.FilterInMemory(sink)
 		record := &compare.Finding{Records: 1, Subjects: []compare.Subject{{Name: index.Name(r.Resent.Record), Input: r.Resent.Record}}}
 		p := Problem{
-			Outcome: cell.Duplicated, Breaks: true, Sink: phrase.UserName(sink), Records: 1, Names: NamesOf(record), Record: lists.At(r.Resent.Record),
+			Outcome: cell.Duplicated, IsWrong: true, Sink: phrase.UserName(sink), Records: 1, Names: NamesOf(record), Record: lists.At(r.Resent.Record),
 			Text: phrase.RecordsText(index, record) + ": " + why.Text, Cause: why.Text, Advice: why.Advice, Mistake: why.Mistake, Process: r.Cell.Process,
 		}
 		if d.Kind == compare.WrongValue && !phrase.IsSecretValue(d.Subject) {

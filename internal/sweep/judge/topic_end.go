@@ -12,7 +12,7 @@ import (
 func hungAtTopicEnd(b *baseline.Baseline, detail string) Problem {
 	topic := phrase.TopicList([]string{b.Spec.Input.Index.Input(b.Profile.TopicEnd.Record).Topic})
 	return Problem{
-		Outcome: cell.Hung, Breaks: true, Text: "the program did not finish after a restart at which " + topic + " had no records left: " + detail,
+		Outcome: cell.Hung, IsWrong: true, Text: "the program did not finish after a restart at which " + topic + " had no records left: " + detail,
 		Advice: "if it waits for a record of " + topic + ", let it go on when it has read that topic to its end offset, or after some time",
 	}
 }
@@ -24,7 +24,7 @@ func doubtAtTopicEnd(problems []Problem, b *baseline.Baseline) {
 		p := &problems[i]
 		if p.awaitsInput || p.waitsIn != "" { // the join keeps its records in memory, or in a table
 			hung := hungAtTopicEnd(b, p.Text)
-			p.Outcome, p.Breaks, p.Text, p.Cause, p.Advice = hung.Outcome, hung.Breaks, hung.Text, "", hung.Advice
+			p.Outcome, p.IsWrong, p.Text, p.Cause, p.Advice = hung.Outcome, hung.IsWrong, hung.Text, "", hung.Advice
 		}
 		if p.Outcome == cell.Hung {
 			p.Unproven = "a correct program may wait longer than the run for a silent topic"

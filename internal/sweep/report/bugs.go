@@ -8,7 +8,6 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare/phrase"
-	"github.com/fencepostmq/fencepost/internal/sweep/judge"
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
@@ -77,12 +76,12 @@ func standing(f *result.Finding) string {
 }
 
 func isKnown(c *result.CellResult) bool {
-	return !c.Breaks && slices.ContainsFunc(c.Problems, func(p judge.Problem) bool { return p.Known })
+	return !c.Breaks && slices.ContainsFunc(c.Problems, func(p result.Problem) bool { return p.Known })
 }
 
 // isExcused reports whether a cell would break without an earlier report.
 func isExcused(c *result.CellResult) bool {
-	return slices.ContainsFunc(c.Problems, func(p judge.Problem) bool { return p.Known || p.Unconfirmed })
+	return slices.ContainsFunc(c.Problems, func(p result.Problem) bool { return p.Known || p.Unconfirmed })
 }
 
 // otherChanges counts the bugs that are not new.

@@ -80,7 +80,7 @@ func details(r *result.Result, f *result.Finding) []string {
 	if f.Reasons.BeginWithMoment() { // the heading has that
 		because = f.Reasons[1:].String()
 	}
-	lines := []string{because, f.Evidence, after("also: ", strings.Join(text.FirstFew(f.Moments[1:], maxMoments), "; ")), after("for ", kindsOf(f))}
+	lines := []string{because, f.Remarks(), after("also: ", strings.Join(text.FirstFew(f.Moments[1:], maxMoments), "; ")), after("for ", kindsOf(f))}
 	if len(f.Sinks) > 1 {
 		lines = append(lines, fmt.Sprintf("in %d outputs: %s", len(f.Sinks), strings.Join(f.Sinks, ", ")))
 	} else if f.Sink != phrase.UserName(compare.Effects) && !strings.Contains(f.Text, f.Sink) {

@@ -22,7 +22,7 @@ func TestLogLines(t *testing.T) {
 		"a failure with a cause": {judge.Problem{Outcome: cell.ProgramFailed, Log: quote}, []string{`ERROR \x1b[2Jlost`}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			got := logLines(&result.Finding{Problem: c.problem}, &result.CellResult{Output: "1\n2\n3\n4\n5\n"})
+			got := logLines(&result.Finding{Problem: result.Problem{Problem: c.problem}}, &result.CellResult{Output: "1\n2\n3\n4\n5\n"})
 			if !slices.Equal(got, c.want) {
 				t.Errorf("got %q, want %q", got, c.want)
 			}

@@ -136,7 +136,7 @@ func TestJSONHasTheWholeResult(t *testing.T) {
 }
 
 func TestSingleText(t *testing.T) {
-	got := SingleText(&result.SingleResult{Problems: []judge.Problem{{Outcome: cell.Lost, Breaks: true, Text: "o-1", Because: "it ran no INSERT"}}})
+	got := SingleText(&result.SingleResult{Problems: []result.Problem{{Problem: judge.Problem{Outcome: cell.Lost, Text: "o-1", Because: "it ran no INSERT"}, Breaks: true}}})
 	if want := "  lost  o-1\n    it ran no INSERT\n"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}

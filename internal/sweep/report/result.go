@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/cell"
-	"github.com/fencepostmq/fencepost/internal/sweep/judge"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
 	"github.com/fencepostmq/fencepost/internal/text"
@@ -201,7 +200,7 @@ func quick(r *result.Result) string {
 
 // repeatsAsAllowed reports whether the problems of a cell are only in outputs that may repeat.
 func repeatsAsAllowed(r *result.Result, c *result.CellResult) bool {
-	return r.AtLeastOnce || len(c.Problems) > 0 && !slices.ContainsFunc(c.Problems, func(p judge.Problem) bool { return !slices.Contains(r.MayRepeat, p.Sink) })
+	return r.AtLeastOnce || len(c.Problems) > 0 && !slices.ContainsFunc(c.Problems, func(p result.Problem) bool { return !slices.Contains(r.MayRepeat, p.Sink) })
 }
 
 // progress says how far a sweep has come that did not run to its end.

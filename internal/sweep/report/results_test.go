@@ -48,13 +48,13 @@ func passing() *result.Result {
 }
 
 // breakCell adds a cell with a problem, and its finding.
-func breakCell(r *result.Result, name string, p judge.Problem, events ...trace.Event) *result.CellResult {
+func breakCell(r *result.Result, name string, found judge.Problem, events ...trace.Event) *result.CellResult {
+	p := result.Problem{Problem: found, Breaks: true}
 	c := cellResult(name, p.Outcome)
 	for i := range events {
 		events[i].Seconds = 0.5 + float64(i)/10
 	}
-	p.Breaks = true
-	c.Breaks, c.Problems, c.Report, c.Events = true, []judge.Problem{p}, string(p.Outcome)+"  "+p.Text, events
+	c.Breaks, c.Problems, c.Report, c.Events = true, []result.Problem{p}, string(p.Outcome)+"  "+p.Text, events
 	r.Broken++
 	r.Cells = append(r.Cells, c)
 	r.Findings = append(r.Findings, result.Finding{Problem: p, Cells: []string{name}, Moments: []string{"at " + c.Fault}, Repeat: "fencepost sweep --only " + name})

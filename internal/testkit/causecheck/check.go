@@ -13,7 +13,6 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/faults"
-	"github.com/fencepostmq/fencepost/internal/sweep/judge"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
@@ -56,7 +55,7 @@ func (s *Sweep) Check(r *result.Result) (report Report) {
 	return report
 }
 
-func (s *Sweep) checkProblem(report *Report, r *result.Result, c *result.CellResult, p *judge.Problem) {
+func (s *Sweep) checkProblem(report *Report, r *result.Result, c *result.CellResult, p *result.Problem) {
 	ofCell, ofCause := s.evidenceOf(c, p, false), s.evidenceOf(c, p, isShrunk(p))
 	if ofCell.Recording == nil || ofCause.Recording == nil {
 		report.False = append(report.False, c.Name()+": no run is the evidence")
@@ -88,7 +87,7 @@ func (s *Sweep) checkProblem(report *Report, r *result.Result, c *result.CellRes
 }
 
 func hasLoss(r *result.Result, sink string) bool {
-	isLoss := func(p judge.Problem) bool { return p.IsBug() && p.Outcome == cell.Lost && p.Sink == sink }
+	isLoss := func(p result.Problem) bool { return p.IsBug() && p.Outcome == cell.Lost && p.Sink == sink }
 	return slices.ContainsFunc(r.Cells, func(c result.CellResult) bool { return slices.ContainsFunc(c.Problems, isLoss) })
 }
 
@@ -108,16 +107,16 @@ func (report *Report) check(e *evidence, claims []claim, text string) (rest stri
 
 var onlyJoins = regexp.MustCompile(`^(\W|\b(and|but|because|although|it|is)\b)*$`)
 
-func isShrunk(p *judge.Problem) bool { return strings.Contains(p.Evidence, "that record came alone") }
+func isShrunk(p *result.Problem) bool { return strings.Contains(p.Evidence, "that record came alone") }
 
 // hasAdviceOfShrunk reports whether a problem has taken its advice from another problem of its bug, where that advice is checked.
-func hasAdviceOfShrunk(r *result.Result, p *judge.Problem) bool {
-	isSource := func(other judge.Problem) bool { return isShrunk(&other) && other.Advice == p.Advice }
+func hasAdviceOfShrunk(r *result.Result, p *result.Problem) bool {
+	isSource := func(other result.Problem) bool { return isShrunk(&other) && other.Advice == p.Advice }
 	return !isShrunk(p) && slices.ContainsFunc(r.Cells, func(c result.CellResult) bool { return slices.ContainsFunc(c.Problems, isSource) })
 }
 
 // evidenceOf finds the run of a cell, or the experiment in which one record has met its fault alone.
-func (s *Sweep) evidenceOf(c *result.CellResult, p *judge.Problem, isExperiment bool) *evidence {
+func (s *Sweep) evidenceOf(c *result.CellResult, p *result.Problem, isExperiment bool) *evidence {
 	e := &evidence{sweep: s, problem: p}
 	for _, r := range s.Runs {
 		switch {

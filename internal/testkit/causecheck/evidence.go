@@ -8,9 +8,9 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/sweep/compare/naming"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare/phrase"
-	"github.com/fencepostmq/fencepost/internal/sweep/judge"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trace"
+	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
 )
 
 // This file has the questions that claims ask of a recording.
@@ -20,7 +20,7 @@ type evidence struct {
 	*recording.Recording
 	sweep   *Sweep
 	usual   []*recording.Recording // the runs without faults
-	problem *judge.Problem
+	problem *result.Problem
 	words   []string // of the claim, and its submatches
 }
 

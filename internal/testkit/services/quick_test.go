@@ -18,20 +18,7 @@ func quick(o *sweep.Options) { o.Quick = true }
 // TestQuick counts the wrong programs that a whole sweep finds and --quick does not. A tenth may escape it.
 func TestQuick(t *testing.T) {
 	tier.Need(t, tier.EndToEnd)
-	for name, sweepSeed := range map[string]func(*testing.T, uint64, func(*sweep.Options)) *swept{
-		"services": func(t *testing.T, seed uint64, change func(*sweep.Options)) *swept {
-			return sweepDesign(t, designOf(seed), change)
-		},
-		"handlers": func(t *testing.T, seed uint64, change func(*sweep.Options)) *swept {
-			return sweepDesign(t, handlersOf(seed), change)
-		},
-		"applications": func(t *testing.T, seed uint64, change func(*sweep.Options)) *swept {
-			d := appDesignOf(seed)
-			o := d.options(t)
-			change(&o)
-			return sweepModel(t, d, o)
-		},
-	} {
+	for name, sweepSeed := range map[string]seedSweeper{"services": servicesOf(designOf), "handlers": servicesOf(handlersOf), "applications": sweepAppSeed} {
 		t.Run(name, func(t *testing.T) {
 			var found, missed, run, leftOut atomic.Int64
 			simtest.Each(t, simtest.Count(2), func(t *testing.T, seed uint64) bool {

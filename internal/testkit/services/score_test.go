@@ -7,7 +7,6 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
-	"github.com/fencepostmq/fencepost/internal/sweep/judge"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
 )
@@ -136,7 +135,7 @@ func (s *swept) comparedOf(outputs []string) (all []string) {
 
 // reportsDamage reports whether a cell has a problem in one of some outputs. One that says that the work is moved or given up denies the damage.
 func reportsDamage(c *result.CellResult, outputs []string) bool {
-	return slices.ContainsFunc(c.Problems, func(p judge.Problem) bool {
+	return slices.ContainsFunc(c.Problems, func(p result.Problem) bool {
 		isNamed := func(name string) bool { return p.Sink == name || strings.Contains(p.Text, `"`+name+`"`) }
 		return p.Outcome != cell.Moved && p.Outcome != cell.GivenUp && slices.ContainsFunc(outputs, isNamed)
 	})

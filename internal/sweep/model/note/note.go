@@ -61,7 +61,7 @@ const (
 	TopicOrder     = "topic-order"
 	Keys           = "keys"
 	LowCommit      = "low-commit"
-	Unproven       = "unproven" // see judge.Problem.Unproven
+	Unproven       = "unproven" // see judge.Problem
 
 	OriginalChanged = "original-changed"
 	UnixSocket      = "unix-socket"
@@ -237,18 +237,6 @@ type Note struct {
 
 // IsBlock reports whether a note says that a bad record blocks its partition.
 func (n Note) IsBlock() bool { return n.Name == Blocked || n.Name == AnyBlock }
-
-// Under returns the note as it is with some values of --forbid.
-func (n Note) Under(forbidden []string) Note {
-	if n.IsExempt {
-		return n
-	}
-	n.Forbidden = slices.Contains(forbidden, n.Name)
-	if n.IsBlock() && slices.Contains(forbidden, AnyBlock) {
-		n.Forbidden, n.ForbiddenBy = true, AnyBlock
-	}
-	return n
-}
 
 // Flag returns the flag that has forbidden a note, or else the one to advise.
 func (n Note) Flag() string {

@@ -71,7 +71,7 @@ func TestExcusesOfCombinedCells(t *testing.T) {
 		"one partition, allowed as that":          {run: endedRun(partialFatal, verdict.Missing, verdict.WrongCount), allow: "one-partition"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			excused := result.Excuses{Skipped: strings.Fields(c.skip), Known: []result.Bug{{Outcome: c.known, Class: cell.ClassFailure}}}
+			excused := result.Excuses{Skipped: strings.Fields(c.skip), KnownBugs: []result.Bug{{Outcome: c.known, Class: cell.ClassFailure}}}
 			if c.allow != "" {
 				a, err := sweep.ParseAllowance(new(spec.Program), c.allow)
 				if err != nil {
@@ -123,7 +123,7 @@ func TestOutageOfTopic(t *testing.T) {
 			t.Errorf("%q breaks without a surplus of records", kinds)
 		}
 	}
-	duplicate := []judge.Problem{{Outcome: cell.Duplicated, Sink: "orders", Breaks: true}}
+	duplicate := []result.Problem{result.Breaking(judge.Problem{Outcome: cell.Duplicated, Sink: "orders"})}
 	earlier := &result.Result{Cells: []result.CellResult{{Cell: outageAfter, Problems: duplicate}}}
 	if all := result.AllowedBy(earlier); !ended.Allows(all, ofAudit, cell.Duplicated) || ended.Allows(all, outageAfter, cell.Duplicated) {
 		t.Errorf("a report with one outage allows %v, want only the outages of topics", all)

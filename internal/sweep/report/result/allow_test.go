@@ -33,9 +33,9 @@ func TestAllow(t *testing.T) {
 			}
 			r := result.CellResult{Cell: cell.New("produce", cell.After, cell.Drop, cell.First, "")}
 			for _, o := range c.outcomes {
-				r.Problems = append(r.Problems, judge.Problem{Outcome: o, Breaks: true})
+				r.Problems = append(r.Problems, result.Breaking(judge.Problem{Outcome: o}))
 			}
-			if r.Conclude(result.Excuses{Allowed: []ended.Allowance{a}}); r.Breaks != (c.want != "") || r.Breaks && r.Outcome != c.want {
+			if r.Regate(result.Excuses{Allowed: []ended.Allowance{a}}); r.Breaks != (c.want != "") || r.Breaks && r.Outcome != c.want {
 				t.Errorf("the outcome is %q, and breaks is %v; want %q", r.Outcome, r.Breaks, c.want)
 			}
 		})

@@ -9,8 +9,8 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/model/note"
 )
 
-func atBadRecord(fault string, p judge.Problem) CellResult {
-	return CellResult{Cell: cell.New("input", cell.Before, fault, cell.First, ""), Outcome: p.Outcome, Problems: []judge.Problem{p}}
+func atBadRecord(fault string, p Problem) CellResult {
+	return CellResult{Cell: cell.New("input", cell.Before, fault, cell.First, ""), Outcome: p.Outcome, Problems: []Problem{p}}
 }
 
 func TestForbidAtBadRecords(t *testing.T) {
@@ -29,7 +29,7 @@ func TestForbidAtBadRecords(t *testing.T) {
 		{cell.Unstorable, cell.Moved, note.NewTopic, note.NewTopic, true},
 	} {
 		t.Run(c.fault+" with "+c.forbid, func(t *testing.T) {
-			in := atBadRecord(c.fault, judge.Problem{Outcome: c.outcome})
+			in := atBadRecord(c.fault, Problem{Problem: judge.Problem{Outcome: c.outcome}})
 			in.notes = []note.Note{{Name: c.note}}
 			r := concluded(t, in, []string{c.forbid})
 			showsBlock := slices.ContainsFunc(r.Findings, func(f Finding) bool { return f.Outcome == cell.Blocked })
@@ -41,11 +41,11 @@ func TestForbidAtBadRecords(t *testing.T) {
 }
 
 func TestBaselineOfGarbage(t *testing.T) {
-	loss := judge.Problem{Outcome: cell.Lost, Sink: "orders", Breaks: true}
+	loss := Breaking(judge.Problem{Outcome: cell.Lost, Sink: "orders"})
 	earlier := atBadRecord(cell.Garbage, loss)
 	for _, fault := range []string{cell.EmptyObject, cell.Unstorable} {
 		c := atBadRecord(fault, loss)
-		c.conclude(Excuses{Known: earlier.bugs()})
+		c.Regate(Excuses{KnownBugs: earlier.bugs()})
 		if c.Breaks {
 			t.Errorf("the loss in %s is not known", fault)
 		}

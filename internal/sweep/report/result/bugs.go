@@ -19,15 +19,15 @@ type Bug struct {
 	Class     cell.FaultClass `json:"trouble"`
 }
 
-func bugOf(p judge.Problem, c cell.Cell) Bug {
-	if as := p.KnownAs; as != nil {
+func bugOf(p Problem, c cell.Cell) Bug {
+	if as := p.knownAs; as != nil {
 		return Bug{as.Outcome, as.Direction, p.Sink, cmp.Or(as.Class, faults.Of(c).Class)}
 	}
 	return Bug{p.Outcome, p.Direction, p.Sink, faults.Of(c).Class}
 }
 
 // knownAs returns the other name that a problem has among the bugs of an earlier report, or nil.
-func knownAs(p judge.Problem, c cell.Cell, known []Bug) *judge.Alias {
+func knownAs(p Problem, c cell.Cell, known []Bug) *judge.Alias {
 	if slices.Contains(known, bugOf(p, c)) {
 		return nil
 	}
@@ -35,7 +35,7 @@ func knownAs(p judge.Problem, c cell.Cell, known []Bug) *judge.Alias {
 	for _, part := range append([]cell.Cell{c}, faults.PartsOf(c)...) {
 		for _, alias := range names {
 			alias.Class = faults.Of(part).Class
-			p.KnownAs = &alias
+			p.knownAs = &alias
 			if slices.Contains(known, bugOf(p, c)) {
 				return &alias
 			}

@@ -106,7 +106,7 @@ func (r *Result) cover(b *baseline.Baseline, trials []trial.Trial) {
 		t := trials[i]
 		c := CoveredCell{Name: t.Name(), Phase: cmp.Or(t.Point.Phase, t.Phase), Fault: t.Fault}
 		if result := r.cellNamed(c.Name); result != nil {
-			c.Outcome, c.Breaks = result.Outcome, result.Breaks
+			c.countLike(result)
 		}
 		kind, step := placeOf(b, t)
 		k := &r.Kinds[kind]

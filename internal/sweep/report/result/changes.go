@@ -7,7 +7,6 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/faults"
-	"github.com/fencepostmq/fencepost/internal/sweep/judge"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
@@ -61,7 +60,7 @@ type tally struct {
 }
 
 // tallyOf returns the problems that match, by bug.
-func tallyOf(cells []CellResult, matches func(*judge.Problem) bool) tally {
+func tallyOf(cells []CellResult, matches func(*Problem) bool) tally {
 	t := tally{cells: make(map[Bug][]string)}
 	for _, c := range cells {
 		for _, p := range c.Problems {
@@ -80,7 +79,7 @@ func KnownBugs(earlier *Result) []Bug {
 	if earlier == nil {
 		return nil
 	}
-	return tallyOf(earlier.Cells, (*judge.Problem).IsBug).order
+	return tallyOf(earlier.Cells, (*Problem).IsBug).order
 }
 
 // CellsWithBugs returns the names of the cells in which an earlier report has a bug.
@@ -122,7 +121,7 @@ func witnesses(b Bug, showed []string, cells []CellResult, plan []string) (index
 
 // ToRunAgain returns the indexes of the cells that have to run once more before a bug is called gone or new.
 func ToRunAgain(earlier *Result, cells []CellResult, plan []string) (indexes []int) {
-	before, now := tallyOf(earlier.Cells, (*judge.Problem).IsBug), tallyOf(cells, (*judge.Problem).IsBug)
+	before, now := tallyOf(earlier.Cells, (*Problem).IsBug), tallyOf(cells, (*Problem).IsBug)
 	for _, b := range before.order {
 		if all := witnesses(b, before.cells[b], cells, plan); !now.has(b) {
 			indexes = append(indexes, all[:min(len(all), maxWitnesses)]...)
@@ -152,8 +151,8 @@ func (r *Result) CompareWith(earlier *Result, file string, plan []string, isEnde
 func (r *Result) changesSince(earlier *Result, file string, plan []string, isEnded bool) *Changes {
 	c := &Changes{File: file, Bugs: []Change{}, earlier: earlier}
 	c.InputChanged = r.Input != earlier.Input || !slices.Equal(r.InputTopics, earlier.InputTopics) || earlier.InputHash != "" && earlier.InputHash != r.InputHash
-	anyProblem := func(p *judge.Problem) bool { return p.Outcome != cell.CouldNotRun }
-	before, now, seenBefore, seenNow := tallyOf(earlier.Cells, (*judge.Problem).IsBug), tallyOf(r.Cells, (*judge.Problem).IsBug), tallyOf(earlier.Cells, anyProblem), tallyOf(r.Cells, anyProblem)
+	anyProblem := func(p *Problem) bool { return p.Outcome != cell.CouldNotRun }
+	before, now, seenBefore, seenNow := tallyOf(earlier.Cells, (*Problem).IsBug), tallyOf(r.Cells, (*Problem).IsBug), tallyOf(earlier.Cells, anyProblem), tallyOf(r.Cells, anyProblem)
 	for _, b := range seenNow.order {
 		change := Change{Bug: b, Status: BugNew, Cells: seenNow.cells[b]}
 		wasTried := func(c CellResult) bool { return c.IsDecided() && slices.Contains(change.Cells, c.Name()) }

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/fencepostmq/fencepost/internal/cell"
-	"github.com/fencepostmq/fencepost/internal/sweep/judge"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/note"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
@@ -46,7 +45,7 @@ func pastFindings(earlier *Result) []pastFinding {
 	return slices.DeleteFunc(all, func(f pastFinding) bool { return f.bugs == nil })
 }
 
-func (f *Finding) mayHave(p *judge.Problem, cell string) bool {
+func (f *Finding) mayHave(p *Problem, cell string) bool {
 	return f.IsBug() && f.Outcome == p.Outcome && slices.Contains(f.Cells, cell) && (len(f.Sinks) == 0 || slices.Contains(f.Sinks, p.Sink))
 }
 

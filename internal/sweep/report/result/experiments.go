@@ -30,13 +30,13 @@ func isHandedOver(r *recording.Recording) bool {
 // mayBeMemory reports whether state that was only in memory can explain a problem.
 func mayBeMemory(p *judge.Problem) bool {
 	harm := harmOf(p)
-	return p.IsBug() && p.Finding != nil && p.Mistake.MayBeMemory() && (harm == cell.Lost || harm == cell.WrongValue)
+	return p.IsWrong && p.Finding != nil && p.Mistake.MayBeMemory() && (harm == cell.Lost || harm == cell.WrongValue)
 }
 
 // NeedsIdleRestarts reports whether a run with play.IdleRestarts may explain a bug that fails the sweep.
 func NeedsIdleRestarts(cells []CellResult) bool {
 	return slices.ContainsFunc(cells, func(c CellResult) bool {
-		return c.handedOver && slices.ContainsFunc(c.Problems, func(p judge.Problem) bool { return p.Breaks && mayBeMemory(&p) })
+		return c.handedOver && slices.ContainsFunc(c.Problems, func(p Problem) bool { return p.Breaks && mayBeMemory(&p.Problem) })
 	})
 }
 
@@ -53,7 +53,7 @@ func ExplainByIdleRestarts(cells []CellResult, r *recording.Recording, b *baseli
 	for i := range cells {
 		c := &cells[i]
 		for j := range c.Problems {
-			if p, why := &c.Problems[j], damaged[c.Problems[j].Sink]; why != nil && c.handedOver && mayBeMemory(p) {
+			if p, why := &c.Problems[j], damaged[c.Problems[j].Sink]; why != nil && c.handedOver && p.IsBug() && mayBeMemory(&p.Problem) {
 				p.BlameMemory(why)
 				c.rewriteReport()
 			}
@@ -63,8 +63,8 @@ func ExplainByIdleRestarts(cells []CellResult, r *recording.Recording, b *baseli
 
 // rewriteReport follows a change of the problems.
 func (c *CellResult) rewriteReport() {
-	c.Report, c.hasAdvice = "", false
-	c.conclude(Excuses{})
+	c.Report = c.verdict
+	c.describe()
 }
 
 // A Shrink is a cell that runs again with one record alone.
@@ -99,7 +99,7 @@ func ShrinksOf(cells []CellResult, trials []trial.Trial, b *baseline.Baseline) (
 // Explain applies the run of the trial, and its control. The other problems of the bug get the same mistake, so that it stays one bug.
 func (s *Shrink) Explain(r, control *recording.Recording, b *baseline.Baseline) {
 	p, before := s.member.Problem, s.finding.Mistake
-	if !judge.ExplainAlone(p, r, control, b, faults.RulesOf(b, s.member.cell.Cell), s.Trial.Record) {
+	if !judge.ExplainAlone(&p.Problem, r, control, b, faults.RulesOf(b, s.member.cell.Cell), s.Trial.Record) {
 		return
 	}
 	for _, m := range s.finding.members {

@@ -18,7 +18,7 @@ import (
 
 // A Finding is one mistake in one place of a process, with the problems of all cells that it explains. Its Problem is that of the first cell.
 type Finding struct {
-	judge.Problem
+	Problem
 	Cells   []string `json:"cells"`
 	Sinks   []string `json:"sinks,omitempty"`  // of all its problems
 	Kinds   []string `json:"kinds,omitempty"`  // the same, if the mistake is one of a handler and the input has several kinds
@@ -30,7 +30,7 @@ type Finding struct {
 
 // A cellProblem is a problem in its cell.
 type cellProblem struct {
-	*judge.Problem
+	*Problem
 	cell    *CellResult
 	handler lists.Position // the same for problems in one handler; none if it may be any
 
@@ -81,8 +81,8 @@ func FindingsOf(cells []CellResult) []Finding {
 }
 
 // isWarning reports whether a problem is a finding even if it breaks nothing.
-func isWarning(p *judge.Problem) bool {
-	return p.Warns || p.Outcome == cell.Stalled || p.Outcome == cell.Undecided
+func isWarning(p *Problem) bool {
+	return p.warns || p.Outcome == cell.Stalled || p.Outcome == cell.Undecided
 }
 
 // sightingsOf returns the problems that are best at explaining their finding first. Among equals, that is the one which can be repeated most reliably.
@@ -132,7 +132,7 @@ func sightingsOf(cells []CellResult) (all []cellProblem) {
 }
 
 // hasCauseOf takes a problem that names no process for one of any.
-func (f *Finding) hasCauseOf(p *judge.Problem) bool {
+func (f *Finding) hasCauseOf(p *Problem) bool {
 	if f.IsBug() && p.IsBug() && p.Mistake != "" {
 		return f.Mistake == p.Mistake && (f.Process == p.Process || f.Process == "" || p.Process == "")
 	}
@@ -143,12 +143,12 @@ func (f *Finding) hasCauseOf(p *judge.Problem) bool {
 // does the same harm to the same output.
 func (s cellProblem) follows(other cellProblem) bool {
 	if s.Mistake == cause.CommitsAtShutdown { // a program that gives up in any outage does so after SIGTERM, too
-		return other.cell.Fault == cell.Outage && other.Sink == s.Sink && harmOf(other.Problem) == cell.Lost
+		return other.cell.Fault == cell.Outage && other.Sink == s.Sink && other.harm() == cell.Lost
 	}
-	if s.Mistake != "" || !s.IsBug() || !other.IsBug() || harmOf(s.Problem) == "" || harmOf(other.Problem) == "" {
+	if s.Mistake != "" || !s.IsBug() || !other.IsBug() || s.harm() == "" || other.harm() == "" {
 		return false
 	}
-	isAlike := s.Sink == other.Sink && harmOf(s.Problem) == harmOf(other.Problem) && s.kindOfFault() == other.kindOfFault()
+	isAlike := s.Sink == other.Sink && s.harm() == other.harm() && s.kindOfFault() == other.kindOfFault()
 	return s.cell == other.cell || isAlike && !s.isInOtherHandlerThan(other)
 }
 
@@ -159,6 +159,8 @@ func (s cellProblem) kindOfFault() cell.FaultClass {
 	}
 	return cell.ClassStop
 }
+
+func (p *Problem) harm() cell.Outcome { return harmOf(&p.Problem) }
 
 // harmOf returns "" for a problem that is no damage in an output.
 func harmOf(p *judge.Problem) cell.Outcome {
@@ -175,7 +177,6 @@ func harmOf(p *judge.Problem) cell.Outcome {
 	return ""
 }
 
-// add makes a finding new if any of its problems is.
 func (f *Finding) add(s cellProblem) {
 	f.members = append(f.members, s)
 	f.Cells, f.Moments = text.AppendNew(f.Cells, s.cell.Name()), text.AppendNew(f.Moments, faults.MomentOf(s.cell.Cell, s.cell.Call)+s.cell.addedFault)
@@ -185,9 +186,7 @@ func (f *Finding) add(s cellProblem) {
 	if s.handler.IsSet() && s.Kind != "" && f.Mistake.IsOfHandler() {
 		f.Kinds = text.AppendNew(f.Kinds, s.Kind)
 	}
-	f.Breaks = f.Breaks || s.Breaks
-	f.Known = !f.Breaks && (f.Known || s.Known)
-	f.Unconfirmed = !f.Breaks && !f.Known && f.Unconfirmed
+	f.countWith(s.Problem)
 }
 
 // bugs returns what a baseline has of a finding.

@@ -11,8 +11,8 @@ import (
 
 func TestUnknownCauseJoinsOnlyTheSameKindOfFault(t *testing.T) {
 	lost := func(fault string, m cause.Mistake) CellResult {
-		p := judge.Problem{Outcome: cell.Lost, Breaks: true, Sink: "invoices", Mistake: m}
-		return CellResult{Cell: cell.New("produce", cell.Before, fault, cell.First, ""), Problems: []judge.Problem{p}}
+		p := Breaking(judge.Problem{Outcome: cell.Lost, Sink: "invoices", Mistake: m})
+		return CellResult{Cell: cell.New("produce", cell.Before, fault, cell.First, ""), Problems: []Problem{p}}
 	}
 	for fault, want := range map[string]int{cell.Kill: 2, cell.Disconnect: 1} {
 		if got := FindingsOf([]CellResult{lost(cell.Fatal, cause.CommitsPastFailure), lost(fault, "")}); len(got) != want {
@@ -23,8 +23,8 @@ func TestUnknownCauseJoinsOnlyTheSameKindOfFault(t *testing.T) {
 
 func TestFindingsOfMistakes(t *testing.T) {
 	at := func(fault, process string, m cause.Mistake, o cell.Outcome) CellResult {
-		p := judge.Problem{Outcome: o, Breaks: true, Sink: "invoices", Mistake: m, Process: process, Cause: fault}
-		return CellResult{Cell: cell.New("produce", cell.Before, fault, cell.First, ""), Problems: []judge.Problem{p}}
+		p := Breaking(judge.Problem{Outcome: o, Sink: "invoices", Mistake: m, Process: process, Cause: fault})
+		return CellResult{Cell: cell.New("produce", cell.Before, fault, cell.First, ""), Problems: []Problem{p}}
 	}
 	first := at(cell.Kill, "billing", cause.CommitsEarly, cell.Lost)
 	for name, c := range map[string]struct {
@@ -49,8 +49,8 @@ func TestNoIgnoreAfterLoss(t *testing.T) {
 	const offer = "it ran twice; if that table may differ, use --ignore ledger"
 	for sink, want := range map[string]string{"ledger": "it ran twice", "audit": offer} {
 		r := &Result{Cells: []CellResult{
-			{Problems: []judge.Problem{{Outcome: cell.Lost, Breaks: true, Sink: sink}}},
-			{Problems: []judge.Problem{{Outcome: cell.Duplicated, Breaks: true, Sink: "ledger"}}},
+			{Problems: []Problem{Breaking(judge.Problem{Outcome: cell.Lost, Sink: sink})}},
+			{Problems: []Problem{Breaking(judge.Problem{Outcome: cell.Duplicated, Sink: "ledger"})}},
 		}}
 		r.Cells[1].Problems[0].SetBecause(phrase.Say("it ran twice").With(phrase.OfferIgnore("if that table may differ", "ledger")))
 		withdrawIgnores([]cellProblem{{Problem: &r.Cells[0].Problems[0]}, {Problem: &r.Cells[1].Problems[0]}})

@@ -33,7 +33,7 @@ func (c *CellResult) findHandlers(r *recording.Recording, b *baseline.Baseline) 
 		if c.Request == "" && (p.Outcome == cell.Lost || p.Outcome == cell.Duplicated) {
 			kind = writerOf(profile.Kinds, kind, p.Sink)
 		}
-		isRelays := c.Request == "" && cell.KindIn(c.Position) == "" && harmOf(p) == cell.Duplicated && isRelayed(profile, p.Sink)
+		isRelays := c.Request == "" && cell.KindIn(c.Position) == "" && p.harm() == cell.Duplicated && isRelayed(profile, p.Sink)
 		if isRelays { // it does the same for every kind
 			kind = 0
 		}

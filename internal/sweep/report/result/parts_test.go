@@ -31,10 +31,10 @@ func TestCellWithParts(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := lossIn(c.cell, "", "ledger")
-			r.conclude(Excuses{
-				Allowed: allowancesFor(&trial.Profile{}, c.cell, []ended.Allowance{{Pattern: c.allow, Outcome: cell.Lost}}),
-				Known:   []Bug{{Outcome: cell.Lost, Sink: "ledger", Class: c.known}},
-			})
+			r.Regate(Excuses{
+				Allowed:   []ended.Allowance{{Pattern: c.allow, Outcome: cell.Lost}},
+				KnownBugs: []Bug{{Outcome: cell.Lost, Sink: "ledger", Class: c.known}},
+			}.inCell(c.cell, &trial.Profile{}, true))
 			if r.Breaks != c.breaks {
 				t.Errorf("breaks is %v", r.Breaks)
 			}

@@ -22,7 +22,7 @@ var (
 func lossIn(c cell.Cell, mistake cause.Mistake, sinks ...string) CellResult {
 	r := CellResult{Cell: c}
 	for _, sink := range sinks {
-		r.Problems = append(r.Problems, judge.Problem{Outcome: cell.Lost, Breaks: true, Sink: sink, Mistake: mistake, LeadsToRetry: mistake.CallsForRetry()})
+		r.Problems = append(r.Problems, Breaking(judge.Problem{Outcome: cell.Lost, Sink: sink, Mistake: mistake, LeadsToRetry: mistake.CallsForRetry()}))
 	}
 	return r
 }

@@ -32,18 +32,47 @@ func (c *CellResult) IsConfirmed() bool {
 	return brokeInSecondRun || c.BrokenRuns > 1 || !c.NeedsRepeat()
 }
 
-// HasDamage reports whether a bug of a cell is in its outputs.
-func (c *CellResult) HasDamage() bool {
-	return slices.ContainsFunc(c.Problems, func(p judge.Problem) bool {
-		counts := p.IsBug() || c.hasNoteOf(p)
-		return counts && harmOf(&p) != ""
-	})
+// HasDamage reports whether the judge has found wrong outputs, whatever the user allows.
+func (c *CellResult) HasDamage() bool { return slices.ContainsFunc(c.Problems, isDamage) }
+
+func isDamage(p Problem) bool { return p.IsWrong && p.harm() != "" }
+
+// ReportsDamage is HasDamage for the problems that are not allowed.
+func (c *CellResult) ReportsDamage() bool {
+	return slices.ContainsFunc(c.Problems, func(p Problem) bool { return isDamage(p) && (p.IsBug() || p.noteName != "") })
+}
+
+// AddDamageOf adds the damage that only a further run has shown, and that fails nothing. The cell gets nothing else from that run,
+// because its doubts and notes could fail a --forbid in a cell that the user has allowed.
+func (c *CellResult) AddDamageOf(further CellResult) {
+	for _, p := range further.Problems {
+		isSame := func(own Problem) bool { return own.IsWrong && own.Outcome == p.Outcome && own.Sink == p.Sink }
+		if !isDamage(p) || p.IsBug() || slices.ContainsFunc(c.Problems, isSame) {
+			continue
+		}
+		c.Problems = append(slices.Clip(c.Problems), p)
+		if p.noteName != "" {
+			c.notes = append(slices.Clip(c.notes), c.noteOf(&p))
+		}
+	}
+	c.rewriteReport()
+}
+
+// Breaking returns the problems that break the cell. A run that can only acquit skips the others: an allowed problem might become
+// undecided, and fail --forbid undecided.
+func (c *CellResult) Breaking() (all []judge.Problem) {
+	for _, p := range c.Problems {
+		if p.Breaks {
+			all = append(all, p.Problem)
+		}
+	}
+	return all
 }
 
 // Repeats returns the problems of a cell in which work is done twice. The cell may be nil.
-func (c *CellResult) Repeats() (all []judge.Problem) {
+func (c *CellResult) Repeats() (all []Problem) {
 	for i := 0; c != nil && i < len(c.Problems); i++ {
-		if harmOf(&c.Problems[i]) == cell.Duplicated {
+		if c.Problems[i].harm() == cell.Duplicated {
 			all = append(all, c.Problems[i])
 		}
 	}
@@ -130,10 +159,10 @@ func BlameOrder(c CellResult, topics []string, why string) CellResult {
 	c.notes = append(slices.Clip(c.notes), note.OfTopicOrder(topics))
 	for i, p := range c.Problems {
 		if DependsOnOrder(p) {
-			c.Problems[i] = judge.Problem{
+			c.Problems[i] = Problem{Problem: judge.Problem{
 				Outcome: cell.Undecided, Sink: p.Sink, Records: p.Records, Names: p.Names, Log: p.Log, Key: "order", Text: p.Text + "; " + why,
 				Advice: "if a record may arrive before the one that it needs from another topic, keep it until then; if it cannot, use --in-order",
-			}
+			}}
 		}
 	}
 	c.rewriteReport()
@@ -142,11 +171,11 @@ func BlameOrder(c CellResult, topics []string, why string) CellResult {
 }
 
 // DependsOnOrder reports whether the order of several inputs can explain a problem.
-func DependsOnOrder(p judge.Problem) bool {
+func DependsOnOrder(p Problem) bool {
 	if !p.IsBug() || p.Mistake == cause.BeginsLate {
 		return false
 	}
 	mayBeEmptyJoin := p.Outcome == cell.WrongValue && p.Direction == "" && p.Mistake == ""
-	lacksAmount := p.Outcome == cell.WrongValue && harmOf(&p) == cell.Lost
+	lacksAmount := p.Outcome == cell.WrongValue && p.harm() == cell.Lost
 	return lacksAmount || p.Outcome == cell.Lost || p.Outcome == cell.Unexpected || mayBeEmptyJoin
 }

@@ -12,9 +12,9 @@ import (
 func runOf(fault, position string, outcomes ...cell.Outcome) CellResult {
 	c := CellResult{Cell: cell.New("produce", cell.Before, fault, position, ""), Outcome: cell.ExactlyOnce, compared: true}
 	for _, o := range outcomes {
-		c.Problems = append(c.Problems, judge.Problem{Outcome: o, Breaks: true, Sink: "invoices"})
+		c.Problems = append(c.Problems, Breaking(judge.Problem{Outcome: o, Sink: "invoices"}))
 	}
-	c.conclude(Excuses{})
+	c.Regate(Excuses{})
 	c.bugsOfRuns = c.bugs()
 	return c
 }
@@ -27,7 +27,7 @@ func notReachedRun() CellResult {
 	return c
 }
 
-func outcomesOf(problems []judge.Problem) (all []cell.Outcome) {
+func outcomesOf(problems []Problem) (all []cell.Outcome) {
 	for _, p := range problems {
 		all = append(all, p.Outcome)
 	}

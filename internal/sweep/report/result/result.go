@@ -167,41 +167,9 @@ func (r *Result) Conclude(b *baseline.Baseline, left []trial.Untried, forbidden 
 	for _, sentence := range b.Spec.Brokers.Notes() {
 		all = append(all, note.Note{Name: note.Bypass, Text: sentence})
 	}
-	all = append(all, b.Notes...)
-	var strict []CellResult
-	var allowed []note.Note // whatever the user forbids, apart from a block and what is unproven
-	var warnings []note.Note
-	for _, c := range r.Cells {
-		switch notes := c.notesForResult(); {
-		case c.onlyWarns:
-			warnings = append(warnings, notes...)
-		case faults.Of(c.Cell).MayGiveUp:
-			allowed = append(allowed, notes...)
-		default:
-			strict, all = append(strict, c), append(all, notes...)
-		}
-	}
 	r.Undecided = countUndecided(r.Cells)
-	if n := countUndecided(lists.Filter(strict, hasAvoidableDoubt)); n > 0 && slices.Contains(forbidden, note.Undecided) {
-		all = append(all, note.Note{Name: note.Undecided, Text: text.Plural(n, "cell is undecided", "cells are undecided")})
-	}
-	if slices.Contains(forbidden, note.Moved) {
-		all = append(all, movedNotes(strict)...)
-	}
-	r.addNotes(all, forbidden)
-	for i := range allowed {
-		allowed[i].IsExempt = !allowed[i].IsBlock() && allowed[i].Name != note.Unproven
-	}
-	r.addNotes(slices.Concat(allowed, warnings), forbidden)
-	for i := range r.Cells {
-		r.Cells[i].markForbiddenBlock(forbidden)
-	}
+	r.gateNotes(append(all, b.Notes...), forbidden)
 	r.Notes = append(r.Notes[:0], judge.LimitDiffers(r.Notes)...)
-}
-
-// hasAvoidableDoubt reports whether --forbid undecided applies to a cell.
-func hasAvoidableDoubt(c CellResult) bool {
-	return !slices.ContainsFunc(c.Problems, func(p judge.Problem) bool { return p.IsExempt })
 }
 
 func countUndecided(cells []CellResult) (n int) {
@@ -213,24 +181,6 @@ func countUndecided(cells []CellResult) (n int) {
 	return n
 }
 
-// addNotes adds the notes that the result does not have yet.
-func (r *Result) addNotes(all []note.Note, forbidden []string) {
-	for _, n := range all {
-		isKnown := func(other note.Note) bool {
-			variesByRun := n.Name == note.Teardown || n.Name == note.SharedKey
-			return other.Name == n.Name && (other.Text == n.Text || variesByRun)
-		}
-		if !slices.ContainsFunc(r.Notes, isKnown) {
-			r.Notes = append(r.Notes, n.Under(forbidden))
-		}
-	}
-}
-
-// Passed reports whether the sweep ran to its end, no cell breaks and no note is forbidden.
-func (r *Result) Passed() bool {
-	return r.Broken == 0 && !r.Interrupted && r.Error == "" && !slices.ContainsFunc(r.Notes, func(n note.Note) bool { return n.Forbidden })
-}
-
 // A ListedCell is a cell that a sweep would run.
 type ListedCell struct {
 	cell.Cell
@@ -240,11 +190,11 @@ type ListedCell struct {
 
 // A SingleResult is the result of a single run.
 type SingleResult struct {
-	ExitCode int             `json:"exit_code"` // of a program that ended by itself
-	Restarts int             `json:"restarts"`
-	Input    int             `json:"input"` // records
-	Problems []judge.Problem `json:"problems,omitempty"`
-	Note     string          `json:"note,omitempty"`
-	Compared bool            `json:"compared"` // with runs without faults
-	Whole    bool            `json:"whole"`    // every input record has had its effect
+	ExitCode int       `json:"exit_code"` // of a program that ended by itself
+	Restarts int       `json:"restarts"`
+	Input    int       `json:"input"` // records
+	Problems []Problem `json:"problems,omitempty"`
+	Note     string    `json:"note,omitempty"`
+	Compared bool      `json:"compared"` // with runs without faults
+	Whole    bool      `json:"whole"`    // every input record has had its effect
 }

@@ -8,7 +8,6 @@ import (
 	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/faults"
-	"github.com/fencepostmq/fencepost/internal/sweep/judge"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge/cause"
 )
 
@@ -36,7 +35,7 @@ func (s cellProblem) isLostByFailure() bool {
 	if !s.IsBug() || !s.Mistake.IsOfHandler() {
 		return false
 	}
-	return harmOf(s.Problem) == cell.Lost && faults.Of(s.cell.Cell).Class == cell.ClassFailure
+	return s.harm() == cell.Lost && faults.Of(s.cell.Cell).Class == cell.ClassFailure
 }
 
 // sharesCodeWith reports whether one change is likely to fix two problems that have the same cause.
@@ -72,7 +71,7 @@ func (s cellProblem) sharesOutputWith(other cellProblem) bool {
 // harmedSinks returns the outputs that have the harm of a problem in its cell.
 func (s cellProblem) harmedSinks() (sinks []string) {
 	for i := range s.cell.Problems {
-		if p := &s.cell.Problems[i]; harmOf(p) == harmOf(s.Problem) {
+		if p := &s.cell.Problems[i]; p.harm() == s.harm() {
 			sinks = append(sinks, p.Sink)
 		}
 	}
@@ -86,7 +85,7 @@ func showsInEveryKind(s cellProblem, cells []CellResult) bool {
 		return false
 	}
 	alike := lists.Filter(cells, func(c CellResult) bool { return c.IsDecided() && hasSameFault(c.Cell, s.cell.Cell) })
-	hasMistake := func(p judge.Problem) bool { return p.IsBug() && p.Mistake == s.Mistake }
+	hasMistake := func(p Problem) bool { return p.IsBug() && p.Mistake == s.Mistake }
 	shows := map[string]bool{}
 	for _, c := range alike {
 		kind := c.Kind

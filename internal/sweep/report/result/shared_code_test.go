@@ -23,7 +23,7 @@ func losing(name string, kind int, m cause.Mistake, sinks ...string) CellResult 
 	c.Kind = cell.KindIn(name)
 	for _, sink := range sinks {
 		handler := judge.Handler{Kind: lists.At(kind), Like: lists.At(kind)}
-		c.Problems = append(c.Problems, judge.Problem{Outcome: cell.Lost, Breaks: true, Sink: sink, Mistake: m, Handler: handler})
+		c.Problems = append(c.Problems, Breaking(judge.Problem{Outcome: cell.Lost, Sink: sink, Mistake: m, Handler: handler}))
 	}
 	c.setOutcome()
 	return c
@@ -110,7 +110,7 @@ func TestLossThatLeavesAnAmountTooHigh(t *testing.T) {
 func TestWarningsWithOneCause(t *testing.T) {
 	undecided := func(position, sink, advice string) CellResult {
 		p := judge.Problem{Outcome: cell.Undecided, Sink: sink, Cause: "not in " + sink + ", but rows still wait", Advice: advice}
-		return CellResult{Cell: cell.New("DB", cell.Before, "cut", position, ""), Problems: []judge.Problem{p}}
+		return CellResult{Cell: cell.New("DB", cell.Before, "cut", position, ""), Problems: []Problem{{Problem: p}}}
 	}
 	cells := []CellResult{undecided("1", "invoices", "empty the outbox"), undecided("2", "audit", "empty the outbox"), undecided("3", "ledger", "shorten the lease")}
 	if diff := cmp.Diff([]string{"audit invoices", "ledger"}, sinksOf(FindingsOf(cells))); diff != "" {
@@ -126,7 +126,7 @@ func TestKnownBugInOtherFinding(t *testing.T) {
 	}
 	var plan []string
 	for i := range now.Cells {
-		now.Cells[i].conclude(Excuses{Known: KnownBugs(earlier)})
+		now.Cells[i].Regate(Excuses{KnownBugs: KnownBugs(earlier)})
 		plan = append(plan, now.Cells[i].Name())
 	}
 	now.Broken = 0

@@ -1,14 +1,18 @@
 package result
 
 import (
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/cell"
+	"github.com/fencepostmq/fencepost/internal/ended"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
+	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/faults"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge"
+	"github.com/fencepostmq/fencepost/internal/sweep/judge/cause"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/program/pace"
@@ -64,12 +68,12 @@ func wantWarning(t *testing.T, at cell.Cell) {
 func worstSweep(t *testing.T, at cell.Cell, forbidden []string) *Result {
 	c := CellResult{Cell: at, followUps: []string{cell.DeadLetter}}
 	for _, name := range cell.OutcomeNames() {
-		c.Problems = append(c.Problems, judge.Problem{Outcome: cell.Outcome(name), Breaks: true})
+		c.Problems = append(c.Problems, Breaking(judge.Problem{Outcome: cell.Outcome(name)}))
 	}
 	for _, name := range note.Names {
 		c.notes = append(c.notes, note.Note{Name: name})
 	}
-	c.conclude(Excuses{Forbidden: forbidden})
+	c.Regate(Excuses{Forbidden: forbidden})
 	return concluded(t, c, forbidden)
 }
 
@@ -95,10 +99,55 @@ func TestQuietNotes(t *testing.T) {
 		{cell.Unstorable, note.AnyBlock, true},
 		{cell.Unstorable, note.NewTopic, true},
 	} {
-		in := atBadRecord(c.fault, judge.Problem{})
+		in := atBadRecord(c.fault, Problem{})
 		in.notes = []note.Note{{Name: c.note}}
 		if got := concluded(t, in, nil).Notes; len(got) != 1 || got[0].Quiet != c.isQuiet {
 			t.Errorf("the notes of %s are %+v, want Quiet: %t", c.fault, got, c.isQuiet)
 		}
+	}
+}
+
+func TestExperimentKeepsForbiddenFault(t *testing.T) {
+	c := CellResult{Cell: cell.New("produce", cell.Before, cell.Lag, cell.First, "")}
+	c.conclude([]judge.Problem{{Outcome: cell.Lost, IsWrong: true, Finding: &compare.Finding{Kind: compare.Lost}}}, Excuses{Forbidden: []string{cell.Lag}})
+	c.Problems[0].BlameMemory(&cause.Cause{Text: "it was only in memory", Advice: "store it"})
+	c.rewriteReport()
+	if !c.Breaks || !c.Problems[0].Breaks || len(c.notes) > 0 || !strings.Contains(c.Report, "store it") {
+		t.Errorf("with a new cause, breaks is %v, with the notes %v and the report %q", c.Breaks, c.notes, c.Report)
+	}
+}
+
+func TestGateChangesNoFact(t *testing.T) {
+	at := cell.New("produce", cell.Before, cell.Fatal, cell.First, "")
+	loss := judge.Problem{Outcome: cell.Lost, IsWrong: true, Sink: "orders", Evidence: "still missing", Unproven: "it may be on hold"}
+	strict := []string{note.Unproven}
+	for name, c := range map[string]struct {
+		excused       Excuses
+		breaks, warns bool
+	}{
+		"unproven":  {Excuses{}, false, true},
+		"forbidden": {Excuses{Forbidden: strict}, true, false},
+		"allowed":   {Excuses{Allowed: []ended.Allowance{{Pattern: "fatal"}}}, false, false},
+		"known":     {Excuses{Forbidden: strict, KnownBugs: []Bug{bugOf(Breaking(loss), at)}}, false, false},
+	} {
+		got := CellResult{Cell: at}
+		got.conclude([]judge.Problem{loss}, c.excused)
+		if got.Breaks != c.breaks || got.HasNote() != c.warns {
+			t.Errorf("%s: breaks is %v, with the notes %v", name, got.Breaks, got.notes)
+		}
+		if got.Outcome != cell.Lost || !got.HasDamage() || !reflect.DeepEqual(got.Problems[0].Problem, loss) {
+			t.Errorf("%s: the cell is %s, with %+v", name, got.Outcome, got.Problems[0].Problem)
+		}
+	}
+}
+
+// The further run has a doubt and a note beside its allowed loss. They would fail --forbid undecided and --forbid differs.
+func TestAllowedDamageOfFurtherRun(t *testing.T) {
+	at := cell.New("produce", cell.Before, cell.Fatal, cell.First, "")
+	first, further := CellResult{Cell: at, Outcome: cell.ExactlyOnce}, CellResult{Cell: at, notes: []note.Note{{Name: note.Differs}}}
+	further.conclude([]judge.Problem{{Outcome: cell.Lost, IsWrong: true}, {Outcome: cell.Undecided}}, Excuses{Allowed: []ended.Allowance{{Pattern: "fatal"}}})
+	first.AddDamageOf(further)
+	if r := concluded(t, first, []string{note.Undecided, note.Differs}); first.Outcome != cell.Lost || !r.Passed() {
+		t.Errorf("the cell is %s, and the notes are %v; want an allowed loss", first.Outcome, r.Notes)
 	}
 }
