@@ -118,6 +118,10 @@ var moved = map[string]string{
 	"cells#the-last-write-of-a-record":     "cells#several-records-or-items",
 	"reports#runs-that-look-for-the-cause": "reports#findings",
 
+	"released#bytewax": "released#bytewax-pathway-and-goka",
+	"released#pathway": "released#bytewax-pathway-and-goka",
+	"released#goka":    "released#bytewax-pathway-and-goka",
+
 	"upgrading#from-25afa72b": "upgrading",
 	"upgrading#from-a55a8d77": "upgrading",
 	"upgrading#from-ff3e6cdc": "upgrading",
