@@ -118,6 +118,8 @@ var moved = map[string]string{
 	"cells#the-last-write-of-a-record":     "cells#several-records-or-items",
 	"reports#runs-that-look-for-the-cause": "reports#findings",
 
+	"bugs#in-released-libraries": "released",
+
 	"released#bytewax": "released#bytewax-pathway-and-goka",
 	"released#pathway": "released#bytewax-pathway-and-goka",
 	"released#goka":    "released#bytewax-pathway-and-goka",
