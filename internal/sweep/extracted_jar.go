@@ -16,7 +16,15 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
 )
 
-// This file checks that an extracted Spring Boot jar behaves like the user's command.
+// This file checks that an extracted Spring Boot jar behaves like the user's command. A class archive does not help with nested jars,
+// but extracting them changes the jar's path and its class loader. So the sweep begins again with the user's command in these cases:
+//
+//   - The extracted program fails without faults.
+//   - It writes other records than the first run, which keeps the user's command. Another value in one field, such as the path of
+//     the jar, is not noticed.
+//   - A broken cell passes when it is repeated with the user's command. Only one such cell is checked.
+//
+// A bug that only the real jar has can show only in the cell of keepCommandAtError. The others miss it, so a pass names the extraction.
 
 const extractionDiffers = "a run with the extracted Spring Boot jar has failed or differs, so the sweep begins again with your command" + plainStartsHint
 

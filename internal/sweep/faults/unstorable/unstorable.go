@@ -8,6 +8,7 @@ import (
 )
 
 const (
+	// PostgreSQL rejects the zero byte of zeroText. MySQL and MariaDB store it, so they get a long text.
 	zeroText = "zq\x00zq"
 
 	// A long text has between these numbers of characters. Both are more than a usual VARCHAR takes.
