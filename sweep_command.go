@@ -47,7 +47,7 @@ type Program struct {
 	// These are command lines for a shell.
 	Setup   string // runs before each run
 	Effects string // prints one line for each effect outside Kafka
-	Disturb string // breaks a dependency for a moment
+	Disturb string // disrupts a dependency for a moment
 
 	Last              []string      // TOPIC[=FIELD] of each topic that holds updates of an aggregate
 	AbortTransactions bool          // those of a killed process
@@ -81,7 +81,7 @@ type Program struct {
 	MaxKinds int    // of records, or further kinds of requests, that get cells; 0 for the default
 	List     bool   // stop after the runs without faults, and log the cells
 
-	Allow []string // PATTERN[=OUTCOME] of the cells that may break
+	Allow []string // PATTERN[=OUTCOME] of the cells that may have a problem without failing the sweep
 
 	// These describe an application.
 	Requests  string            // a .http file, whose requests are the input

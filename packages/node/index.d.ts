@@ -164,13 +164,13 @@ export interface SweepOptions extends Pick<Options, 'faults' | 'brokers' | 'seed
   topics?: string[]
   /** Patterns of the cells to run, such as `kill`. */
   only?: string | string[]
-  /** The cells that may break, as `PATTERN[=OUTCOME]`. */
+  /** The cells that may have a problem without failing the sweep, as `PATTERN[=OUTCOME]`. */
   allow?: string | string[]
   /** The topics that hold updates of an aggregate, as `TOPIC[=FIELD]`. */
   last?: string | string[]
   /** The statuses, topics and tables by which the program records that it has given up a record or a request. */
   givenUp?: string | string[]
-  /** A command line that breaks a dependency for a moment. */
+  /** A command line that disrupts a dependency for a moment. */
   disturb?: string
   /** Whether the open transactions of a killed program are aborted. */
   abortTransactions?: boolean

@@ -87,7 +87,7 @@ func (v *Values) Flags() []Flag {
 		{Name: "only", Group: Cells, Field: &v.Only, Usage: "run only the cells that match `PATTERN`, such as kill; repeatable"},
 		{Name: "max-kinds", Group: Cells, Field: &v.MaxKinds, Max: spec.MostKinds, Usage: "test up to `N` kinds of records (default 12), or N kinds of requests beside the first of each route (default 20)"},
 		{Name: "repeat", Group: Cells, Field: &v.Repeat, Max: sweep.MaxRepeat, Usage: "run each cell `N` times"},
-		{Name: "disturb", Group: Cells, Field: &v.Disturb, Usage: "add a cell in which `COMMAND` breaks a dependency for a moment"},
+		{Name: "disturb", Group: Cells, Field: &v.Disturb, Usage: "add a cell in which `COMMAND` disrupts a dependency for a moment"},
 		{Name: "response", Group: Cells, Field: &v.Responses, Path: afterName, ByName: true, Usage: "add cells in which an HTTP dependency returns the error response that you have saved in a file, as `NAME=FILE`; repeatable"},
 		{Name: "outage", Group: Cells, Field: &v.Outage, Usage: "for a program that ends: how long a long-outage lasts at most, and a crashed leader stays down (default: 25s and 500ms)"},
 
