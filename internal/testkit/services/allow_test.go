@@ -1,7 +1,6 @@
 package services
 
 import (
-	"fmt"
 	"slices"
 	"testing"
 
@@ -54,14 +53,13 @@ func TestAllowHidesNothing(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			simtest.Each(t, simtest.Count(1), func(t *testing.T, n uint64) bool {
 				seed, broken := failingSeed(t, sweepSeed, n)
-				// Some results vary, so a cell may not break in the second sweep. It is hidden only if it never has its problem.
-				const tries = 4
-				var hidden []string
+				// Some results vary. So a problem is hidden only if each sweep without the allowance has it, and none with it.
+				const tries = 8
 				for try := 0; try < tries && len(broken) > 0; try++ {
-					broken, hidden = hiddenByAllowance(t, sweepSeed, seed, broken)
+					broken = stillBroken(t, sweepSeed, seed, hiddenByAllowance(t, sweepSeed, seed, broken))
 				}
-				for _, text := range hidden {
-					t.Errorf("design %d: %s", seed, text)
+				for _, c := range broken {
+					t.Errorf("design %d: %s is %s only if it is not allowed", seed, c.Name(), c.Outcome)
 				}
 				return !t.Failed()
 			})
@@ -84,14 +82,14 @@ func failingSeed(t *testing.T, sweepSeed seedSweeper, n uint64) (seed uint64, br
 }
 
 // hiddenByAllowance sweeps with some broken cells allowed, and returns those that then lack their problem.
-func hiddenByAllowance(t *testing.T, sweepSeed seedSweeper, seed uint64, broken []result.CellResult) (hidden []result.CellResult, texts []string) {
+func hiddenByAllowance(t *testing.T, sweepSeed seedSweeper, seed uint64, broken []result.CellResult) (hidden []result.CellResult) {
 	s := sweepSeed(t, seed, func(o *sweep.Options) {
 		for _, c := range broken {
 			o.Allow = append(o.Allow, ended.Allowance{Pattern: c.Name()})
 		}
 	})
 	for _, want := range broken {
-		got := result.CellResult{Outcome: "not run"}
+		var got result.CellResult
 		if i := slices.IndexFunc(s.Cells, func(c result.CellResult) bool { return c.Name() == want.Name() }); i >= 0 {
 			got = s.Cells[i]
 		}
@@ -99,9 +97,20 @@ func hiddenByAllowance(t *testing.T, sweepSeed seedSweeper, seed uint64, broken 
 			t.Errorf("design %d: %s is allowed, and breaks", seed, want.Name())
 		}
 		if !slices.ContainsFunc(got.Problems, func(p result.Problem) bool { return p.IsWrong && p.Outcome == want.Outcome }) {
-			hidden, texts = append(hidden, want), append(texts, fmt.Sprintf("%s is %s, and %s if it is allowed", want.Name(), want.Outcome, got.Outcome))
+			hidden = append(hidden, want)
 		}
 	}
 	t.Logf("design %d: %d of %d allowed cells lack their problem", seed, len(hidden), len(broken))
-	return hidden, texts
+	return hidden
+}
+
+// stillBroken returns those of some cells that break in the same way in another sweep without allowances.
+func stillBroken(t *testing.T, sweepSeed seedSweeper, seed uint64, cells []result.CellResult) []result.CellResult {
+	if len(cells) == 0 {
+		return nil
+	}
+	s := sweepSeed(t, seed, func(*sweep.Options) {})
+	return lists.Filter(cells, func(want result.CellResult) bool {
+		return slices.ContainsFunc(s.Cells, func(c result.CellResult) bool { return c.Name() == want.Name() && c.Breaks && c.Outcome == want.Outcome })
+	})
 }
