@@ -1,0 +1,21 @@
+package sweep_test
+
+import (
+	"testing"
+
+	"github.com/fencepostmq/fencepost/internal/cell"
+)
+
+// Both programs are killed when o-01 is billed and committed, and has no invoice. The next process would send it from the ledger.
+var (
+	catchesUp = recordedSweep{design: "catches-up", effects: true, only: list{"produce/before/kill/first"}, outcome: cell.ExactlyOnce}
+	staleLock = recordedSweep{
+		design: "catches-up", bug: "stale-lock", effects: true, only: catchesUp.only, outcome: cell.ProgramFailed,
+		says: list{"has 1 bug", `"o-01" (line 1): not in "invoices", but stored elsewhere`},
+	}
+)
+
+func TestSavedCatchUp(t *testing.T) {
+	t.Parallel()
+	checkSweeps(t, []recordedSweep{catchesUp, staleLock})
+}
