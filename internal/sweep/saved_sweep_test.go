@@ -129,6 +129,9 @@ func (s *recordedSweep) load(t *testing.T) (program *spec.Spec, all []*recording
 	if program, err = spec.New(s.program("service", "postgres://127.0.0.1/billing"), pace.Timers{}, 0, func(string) {}); err != nil {
 		t.Fatal(err)
 	}
+	if program.Program.InOrder { // a sweep applies that flag after spec.New
+		program = program.InOrder(spec.Order{IsGiven: true})
+	}
 	return program, all
 }
 
