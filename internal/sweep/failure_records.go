@@ -48,7 +48,7 @@ func (s *scheduler) failFailureRecords(ctx context.Context, b *baseline.Baseline
 			again.Problems[i].AddReason("the first write to " + phrase.PlaceList(sinks) + " failed, too, so nothing records the failure")
 		}
 	}
-	if !slices.ContainsFunc(again.Problems, func(p result.Problem) bool { return isLoss(p) && p.IsBug() }) {
+	if !again.ReportsDamage() {
 		first.Problems = lists.Filter(first.Problems, func(p result.Problem) bool { return !p.MayBeOnlyLogged }) // that doubt is decided
 		first.AddDamageOf(again)
 		return first

@@ -111,13 +111,14 @@ func excuseUnconfirmed(cells []CellResult, changes *Changes) {
 	}
 }
 
-// setOutcome takes the outcome of the first problem that breaks the cell, or else is a bug, or else leaves it undecided, or else of any.
+// setOutcome takes the outcome of the first problem that breaks the cell, or else is a bug, or else leaves it undecided, or else is wrong.
 func (c *CellResult) setOutcome() {
 	const (
 		breaks = iota
 		knownBug
 		undecided
-		warning
+		wrong
+		harmless
 	)
 	rank := func(p Problem) int {
 		switch {
@@ -127,8 +128,10 @@ func (c *CellResult) setOutcome() {
 			return knownBug
 		case p.Outcome == cell.Undecided:
 			return undecided
+		case p.IsWrong:
+			return wrong // an allowed loss says more than a duplicate that --expect permits
 		}
-		return warning
+		return harmless
 	}
 	if len(c.Problems) > 0 {
 		worst := slices.MinFunc(c.Problems, func(a, b Problem) int { return rank(a) - rank(b) })

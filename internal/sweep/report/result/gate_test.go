@@ -151,3 +151,18 @@ func TestAllowedDamageOfFurtherRun(t *testing.T) {
 		t.Errorf("the cell is %s, and the notes are %v; want an allowed loss", first.Outcome, r.Notes)
 	}
 }
+
+func TestAllowedLossBesideDuplicate(t *testing.T) {
+	allowed := Excuses{Allowed: []ended.Allowance{{Pattern: "fatal"}}}
+	run := func(problems ...judge.Problem) CellResult {
+		c := CellResult{Cell: cell.New("produce", cell.Before, cell.Fatal, cell.First, "")}
+		c.conclude(problems, allowed)
+		return c
+	}
+	expected, loss := judge.Problem{Outcome: cell.Duplicated}, judge.Problem{Outcome: cell.Lost, IsWrong: true}
+	for name, c := range map[string]CellResult{"in one run": run(expected, loss), "with --repeat": run(expected).Join(run(loss))} {
+		if c.Outcome != cell.Lost || c.Breaks {
+			t.Errorf("%s: the cell is %s, and breaks is %v; want an allowed loss", name, c.Outcome, c.Breaks)
+		}
+	}
+}

@@ -42,7 +42,7 @@ func (c *CellResult) ReportsDamage() bool {
 	return slices.ContainsFunc(c.Problems, func(p Problem) bool { return isDamage(p) && (p.IsBug() || p.noteName != "") })
 }
 
-// AddDamageOf adds the damage that only a further run has shown, and that fails nothing. The cell gets nothing else from that run,
+// AddDamageOf adds the damage that only a further run has shown, and that is no bug. The cell gets nothing else from that run,
 // because its doubts and notes could fail a --forbid in a cell that the user has allowed.
 func (c *CellResult) AddDamageOf(further CellResult) {
 	for _, p := range further.Problems {
@@ -129,6 +129,9 @@ func (c CellResult) Join(other CellResult) CellResult {
 	c.Seconds, c.notes, c.bugsOfRuns = c.Seconds+other.Seconds, slices.Concat(c.notes, other.notes), slices.Concat(c.bugsOfRuns, other.bugsOfRuns)
 	c.Runs, c.BrokenRuns = c.Runs+other.Runs, c.BrokenRuns+other.BrokenRuns
 	c.followUps = slices.Concat(c.followUps, other.followUps)
+	if other.HasDamage() {
+		c.AddDamageOf(other)
+	}
 	known := c.bugs()
 	for _, p := range other.Problems {
 		if p.IsBug() && !slices.Contains(known, bugOf(p, c.Cell)) {
