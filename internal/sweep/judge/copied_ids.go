@@ -19,7 +19,7 @@ func doubtAfterCopy(problems []Problem, x *compare.Index, ids map[string]string)
 	if len(missing) == 0 {
 		return
 	}
-	maps.DeleteFunc(ids, func(id, _ string) bool { return isUsualQuantity(x, id) })
+	maps.DeleteFunc(ids, func(id, _ string) bool { return isUsualValue(x, id) })
 	var fields []string
 	for _, input := range missing {
 		values := valuesOf(x, input)
@@ -55,10 +55,11 @@ func missingRecords(problems []Problem) (all []int) {
 	return all
 }
 
-// isUsualQuantity reports whether a value is short and in most records, as the quantity 1 is. A short account number is in fewer.
-func isUsualQuantity(x *compare.Index, value string) bool {
-	if len(value) >= compare.MinIDLength {
-		return false
+// isUsualValue reports whether most records have a short number or a name, such as the quantity 1 or the currency EUR.
+// The account 3 or "ada" is in fewer.
+func isUsualValue(x *compare.Index, value string) bool {
+	if len(value) >= compare.MinIDLength && strings.ContainsAny(value, "0123456789") {
+		return false // one account such as 7001 may have most of the records
 	}
 	having := 0
 	for input := range x.Len() {

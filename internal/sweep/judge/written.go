@@ -9,7 +9,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trace"
 )
 
-// This file tells a value that the program has written from one that only stays because a write is missing. The first may be on purpose.
+// This file checks whether the program has written a wrong value, which may be on purpose, or whether a write is missing.
 
 // A writeCheck holds the wrong values of one run against its writes.
 type writeCheck struct {
