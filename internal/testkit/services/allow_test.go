@@ -111,6 +111,8 @@ func stillBroken(t *testing.T, sweepSeed seedSweeper, seed uint64, cells []resul
 	}
 	s := sweepSeed(t, seed, func(*sweep.Options) {})
 	return lists.Filter(cells, func(want result.CellResult) bool {
-		return slices.ContainsFunc(s.Cells, func(c result.CellResult) bool { return c.Name() == want.Name() && c.Breaks && c.Outcome == want.Outcome })
+		return slices.ContainsFunc(s.Cells, func(c result.CellResult) bool {
+			return c.Name() == want.Name() && c.Breaks && c.Outcome == want.Outcome
+		})
 	})
 }
