@@ -136,6 +136,10 @@ func newProject(ctx context.Context, o Options, l learned) (*Project, error) {
 		}
 	}
 	p.findPorts()
+	for _, g := range l.ownPorts {
+		before, _ := cutPort(g.settings[0].value)
+		p.setPort(g.settings[0], before)
+	}
 	p.chooseEnvFile(isSafe)
 	p.describeContainer()
 	if o.Confines {
@@ -272,36 +276,6 @@ func (p *Project) findBrokers() {
 	}
 }
 
-var listenAddress = text.Regexp(`^((?:0\.0\.0\.0|\[::\])?:)\d{2,5}$`)
-
-// findPorts gives each run its own port where a setting has a port without a host, or with one that only a server can have.
-func (p *Project) findPorts() {
-	for _, s := range p.unused() {
-		prefix, isPort := strings.CutSuffix(s.name, "PORT")
-		port, err := strconv.ParseUint(s.value, 10, 16)
-		host := p.partsOf(prefix).host.value
-		switch m := listenAddress().FindStringSubmatch(s.value); {
-		case s.source == inEnvironment && s.name != "PORT", s.service != "":
-		case m != nil:
-			p.setPort(s, m[1])
-		case isPort && err == nil && port > 0 && (host == "" || host == "0.0.0.0") && realdata.SchemeOf(prefix, s.value) == "" && !brokerName().MatchString(s.name):
-			p.setPort(s, "")
-		}
-	}
-	if i := slices.IndexFunc(p.settings.all, func(s setting) bool { return s.isProperty }); i >= 0 && !p.isUsed["SERVER_PORT"] {
-		p.setPort(setting{name: "SERVER_PORT"}, "") // Spring's default is 8080
-	}
-}
-
-func (p *Project) setPort(s setting, before string) {
-	p.ports++
-	name := "web"
-	if p.ports > 1 {
-		name += strconv.Itoa(p.ports)
-	}
-	p.setVariable(s.name, before+"{port:"+name+"}", "a free port, because runs are parallel")
-}
-
 // findAPIs names the HTTP servers in the files. Only the user knows what they have to respond.
 func (p *Project) findAPIs() {
 	for _, s := range p.unused() {
@@ -374,22 +348,6 @@ func (p *Project) withPartitions(topics ...string) (all []string) {
 // UndeclaredInputs returns the input topics that the scenario does not list under topics. A start without input has to create them.
 func (p *Project) UndeclaredInputs() []string {
 	return lists.Filter(p.Inputs, func(topic string) bool { return p.learned.partitions[topic] < 2 })
-}
-
-// learnPorts finds the settings of the ports at which the program has listened.
-func (p *Project) learnPorts(start *sweep.Start) {
-	for _, s := range p.unused() {
-		at := strings.LastIndexByte(s.value, ':') + 1
-		port, err := strconv.ParseUint(s.value[at:], 10, 16)
-		if err == nil && s.source != inEnvironment && !strings.Contains(s.value, "/") && slices.Contains(start.NewPorts, uint16(port)) {
-			p.setPort(s, s.value[:at])
-		}
-	}
-	p.opensPort = start.Listens > 0
-	if start.Listens > p.ports && p.Program.Listen+p.Program.Signal == "" { // with listen, nothing runs at the same time
-		p.choose("parallel", "1", "the program listens at a port that no setting names; give it one with env: PORT={port:web}, and remove this")
-		p.choose("instances", "1", "a second instance would need that port, too")
-	}
 }
 
 // guessTopics takes a topic from the settings if there is only one, and suggests how the program may get the broker's address.

@@ -35,6 +35,7 @@ type learned struct {
 	partitions   map[string]int // of the topics that the program creates
 	listen       string
 	guesses      []guess
+	ownPorts     []guess  // see guessPorts
 	tried        []string // the id of each guess so far
 }
 
@@ -47,6 +48,9 @@ func Describe(ctx context.Context, p *Project, start Starter) (*Project, error) 
 			return nil, ctx.Err()
 		}
 		next, isNew := p.learnFrom(s, files)
+		if !isNew && n+2 <= maxStarts { // a wrong guess needs one more start without it
+			isNew = p.guessPorts(s, files, &next)
+		}
 		if !isNew || n == maxStarts {
 			p.conclude(s, files)
 			return p, ctx.Err()
@@ -126,6 +130,9 @@ func failuresOf(s *sweep.Start, err error) []string {
 // learnFrom returns what the next start should have, and reports whether that is anything new. s may be nil.
 func (p *Project) learnFrom(s *sweep.Start, files textFiles) (next learned, isNew bool) {
 	next = p.learned
+	if p.dropWrongPorts(s, &next) {
+		return next, true
+	}
 	// KafkaJS exits at an unknown topic, and another client takes minutes to notice a new one.
 	if s != nil && len(s.Asks) > len(next.topics) && (s.HasExited || len(s.Reads) == 0) {
 		next.topics, isNew = s.Asks, true
