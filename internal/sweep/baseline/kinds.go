@@ -49,13 +49,16 @@ func (b *Baseline) FindKinds(x, y *recording.Recording) {
 
 // labelByExamples names each kind by one of its records or requests, if nothing else tells it from the other kinds of its source.
 func (b *Baseline) labelByExamples() {
-	all, kindsOf := b.Profile.Kinds, map[string]int{}
+	all, kindsOf, kindsWith := b.Profile.Kinds, map[string]int{}, map[string]int{}
 	for _, k := range all {
 		kindsOf[k.Source]++
+		kindsWith[k.Label]++
 	}
 	for n, k := range all {
 		if k.Label == k.Source && kindsOf[k.Source] > 1 {
 			all[n].Label, all[n].IsUnnamed = k.Source+" like "+b.exampleOf(k), true
+		} else if kindsWith[k.Label] > 1 { // such as type=order, if only some orders write to a further table
+			all[n].Label += " like " + b.exampleOf(k)
 		}
 	}
 }
