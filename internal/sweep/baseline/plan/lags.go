@@ -7,6 +7,7 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/compare/naming"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trace"
@@ -71,6 +72,8 @@ func (s *lagSearch) addEvents(earlier, later event) {
 				s.keepNearest(earlier, later, reader)
 			}
 		}
+	case !hasSameKey && s.hasSeveralPartitions(earlier.topic):
+		s.leaveOut("related events in " + phrase.PlaceName(earlier.topic) + " have different keys or none, and it has several partitions, so they can already overtake each other")
 	case !hasSameKey:
 		s.leaveOut("related events in " + phrase.PlaceName(earlier.topic) + " have different keys or none, so they keep their order only while it has one partition")
 	case !earlier.isRelayed || earlier.sender != later.sender:
@@ -80,6 +83,16 @@ func (s *lagSearch) addEvents(earlier, later event) {
 	default:
 		s.keepNearest(earlier, later, earlier.sender)
 	}
+}
+
+// hasSeveralPartitions reports whether a process has written or read a partition of a topic other than the first.
+func (s *lagSearch) hasSeveralPartitions(sink string) bool {
+	topic, state := naming.InRun(phrase.UserName(sink), s.Usual.Name), &s.Usual.Trace
+	partitions := slices.Collect(maps.Keys(state.Written))
+	for _, life := range state.Lives {
+		partitions = slices.AppendSeq(partitions, maps.Keys(life.Positions))
+	}
+	return slices.ContainsFunc(partitions, func(p trace.Partition) bool { return p.Topic == topic && p.Partition > 0 })
 }
 
 func (s *lagSearch) leaveOut(why string) {
