@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge/cause"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
@@ -72,6 +73,24 @@ func TestExperimentWithoutDamage(t *testing.T) {
 		}
 		if f := judge(t, program, runs).Findings[0]; f.Mistake == cause.ForgetsState || strings.Contains(f.Evidence, "came alone") {
 			t.Errorf("%s: %s; %s", s.name(), f.Cause, f.Evidence)
+		}
+	}
+}
+
+// TestRestartWithoutMemory has programs that a restart damages even while they are idle.
+func TestRestartWithoutMemory(t *testing.T) {
+	replays := recordedSweep{design: "replays", schema: "inventory.sql", only: []string{"DATABASE_URL/before/cut"}, outcome: cell.WrongValue, says: []string{"has read old records again"}}
+	releases := recordedSweep{design: "releases-at-start", schema: "inventory.sql", only: []string{"offset_commit/after/kill/first"}, outcome: cell.WrongValue}
+	t.Run("saved", func(t *testing.T) { checkSweeps(t, []recordedSweep{replays, releases}) })
+	for mistake, s := range map[cause.Mistake]recordedSweep{cause.RepeatsWork: replays, "": releases} {
+		program, runs := s.load(t)
+		if len(experimentsOf(runs)) == 0 {
+			t.Errorf("%s has no run with idle restarts", s.name())
+		}
+		for _, f := range judge(t, program, runs).Findings {
+			if f.IsBug() && f.Mistake != mistake {
+				t.Errorf("%s: %s; %s", s.name(), f.Mistake, f.Text)
+			}
 		}
 	}
 }

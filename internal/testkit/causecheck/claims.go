@@ -185,6 +185,9 @@ var causes = []claim{
 	}),
 
 	// Repeats.
+	says(`after a restart, the program has read old records again and has written for them`, func(e *evidence) bool {
+		return e.Trace.HasReadAgain() && len(e.Trace.Commits) == 0 && e.then(e.restarts(), e.isToSink, e.isStored)
+	}),
 	says(`the input was read again although it was committed`, ofCommit(func(r record, c trace.Commit) bool {
 		return r.isReadAgain() && r.fetches[len(r.fetches)-1].Ended >= c.Seconds
 	})),

@@ -219,6 +219,9 @@ func (e *Evidence) causeOfRepeat() *Cause {
 	case isReadAgain:
 		c.Text = e.Again() + ", because the input was read again"
 		c.Advice = e.adviceForReread()
+		if e.isReplayed() {
+			c.Because = phrase.Say("after a restart, the program has read old records again and has written for them")
+		}
 	case r.Restarts > 0 && !wasCallCut:
 		c.Text = e.Again() + " after a restart"
 		c.Advice = "after a start, look at what is already written, or let readers drop repeated ids"

@@ -8,6 +8,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/compare/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/story"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trace"
 )
 
 // This file has the causes that a further run shows.
@@ -23,6 +24,25 @@ func OnlyInMemory(b *baseline.Baseline, sink string) *Cause {
 		c.Advice += ". For a join, read the topic of its table from the start"
 	}
 	return c
+}
+
+// WritesAtStart reports whether a consumer has changed rows of a sink after a restart, before it has got any record.
+// For example, it cancels all open orders at each start.
+func WritesAtStart(r *recording.Recording, sink string) bool {
+	readers, hasFetched := map[int]bool{}, map[int]bool{} // by instance, and by life
+	isToSink := recording.WritesTo(sink, r.Name)
+	for i := range r.Acts {
+		act := &r.Acts[i]
+		if act.Kind == trace.Fetched {
+			readers[act.Instance], hasFetched[act.Life] = true, true
+		}
+		isRestarting := readers[act.Instance] && !hasFetched[act.Life]
+		changesRows := act.Writes && act.Rows != nil && story.HasEffect(act) // CREATE TABLE IF NOT EXISTS has no rows
+		if isRestarting && changesRows && isToSink(act) {
+			return true
+		}
+	}
+	return false
 }
 
 // MayBeMemory reports whether state in memory can look like a mistake. It cannot look like an error that the program is seen to ignore.

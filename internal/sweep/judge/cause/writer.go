@@ -17,12 +17,13 @@ const MaxSuspects = 200
 // For example, a balance is too high, and the UPDATE for one payment has run twice.
 func (e *Evidence) findWriter(run *story.Run) {
 	aimed, isAimed := e.Rec.Aimed.Index(), e.Rec.Aimed.IsSet()
-	if isAimed && e.lacksAimedWrite(run, aimed) {
+	mayBeLost := !e.isReplayed()
+	if mayBeLost && isAimed && e.lacksAimedWrite(run, aimed) {
 		e.record, e.Shown = aimed, compare.Lost
 		return
 	}
 	suspects := e.suspects()
-	if skipped, ok := e.skippedWriter(suspects); ok {
+	if skipped, ok := e.skippedWriter(suspects); ok && mayBeLost {
 		e.record, e.Shown = skipped, compare.Lost
 		return
 	}
@@ -39,7 +40,8 @@ func (e *Evidence) findWriter(run *story.Run) {
 		}
 		// A path may lack a write only because the write has no id, so a loss needs a second sign.
 		fitsAmount := input == e.record
-		if path.Written() < usual.Written() && (fitsAmount || path.Has((*story.Step).FailedAtSink)) {
+		hasSecondSign := fitsAmount || path.Has((*story.Step).FailedAtSink)
+		if mayBeLost && path.Written() < usual.Written() && hasSecondSign {
 			e.record, e.Shown = input, compare.Lost
 			return
 		}
@@ -54,6 +56,19 @@ func (e *Evidence) findWriter(run *story.Run) {
 			return
 		}
 	}
+	isAmount := e.Finding.Subjects[0].Excess != 0
+	if isAmount && e.isReplayed() { // no write names its record
+		e.record, e.Shown = compare.NoInput, compare.Duplicated
+	}
+}
+
+// isReplayed reports whether a program that commits nothing has read old records again after a restart, and has written for them.
+// A record that it had skipped is then written, too. For example, a bank without a group books all transfers again at each start.
+func (e *Evidence) isReplayed() bool {
+	if e.Rec.Restarts == 0 || len(e.Rec.Trace.Commits) > 0 {
+		return false
+	}
+	return e.Rec.Trace.HasReadAgain() && e.writes.OnlyAdds()
 }
 
 // suspects returns the input records that may have caused a wrong value. The record whose amount fits the difference comes first.

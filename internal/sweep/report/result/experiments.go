@@ -40,12 +40,24 @@ func NeedsIdleRestarts(cells []CellResult) bool {
 	})
 }
 
-// ExplainByIdleRestarts blames memory for the damage in each output that this run damages, too.
+// mayBeRepeat reports whether input that was read again can explain a problem of the run with idle restarts.
+func mayBeRepeat(p *judge.Problem, r *recording.Recording) bool {
+	if !r.Trace.HasReadAgain() {
+		return false
+	}
+	if len(r.Trace.Commits) == 0 {
+		return true // the program has got again all that its memory had
+	}
+	// A stock that is too low looks like a loss, also if an order is booked twice.
+	return harmOf(p) != cell.Lost || p.Mistake == cause.RepeatsWork
+}
+
+// ExplainByIdleRestarts blames memory for the damage in each output that this run damages, too. That alone shows only that the
+// restart matters, so the program must not have done the damage with old records, or with its start.
 func ExplainByIdleRestarts(cells []CellResult, r *recording.Recording, b *baseline.Baseline) {
 	damaged := map[string]*cause.Cause{} // by sink
 	for _, p := range judge.Decide(r, b, &judge.Rules{}).Problems {
-		mayBeRepeat := harmOf(&p) != cell.Lost && r.Trace.HasReadAgain()
-		if mayBeMemory(&p) && !mayBeRepeat {
+		if mayBeMemory(&p) && !mayBeRepeat(&p, r) && !cause.WritesAtStart(r, p.Finding.Sink) {
 			damaged[p.Sink] = cause.OnlyInMemory(b, p.Finding.Sink)
 			damaged[p.Sink].Process = p.Process
 		}
