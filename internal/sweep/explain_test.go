@@ -91,6 +91,9 @@ func TestRestartWithoutMemory(t *testing.T) {
 			if f.IsBug() && f.Mistake != mistake {
 				t.Errorf("%s: %s; %s", s.name(), f.Mistake, f.Text)
 			}
+			if f.Mistake == cause.RepeatsWork && f.HasHoles {
+				t.Errorf("%s asks for a run with one record, which cannot show a repeat of old ones", s.name())
+			}
 		}
 	}
 }
