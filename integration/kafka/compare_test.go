@@ -44,6 +44,7 @@ var recordedScripts = []struct {
 	{"consumer_groups", consumerGroupScripts},
 	{"txn", txnScripts},
 	{"txn_log", txnLogScripts},
+	{"txn_timeout", txnTimeoutScripts},
 	{"commits", commitScripts},
 	{"admin", adminScripts},
 	{"share_groups", shareGroupScripts},
