@@ -224,7 +224,7 @@ func TestRightServices(t *testing.T) {
 	}{
 		{"an idempotent effect", "ledger", append(only("*", "aborted"), disturb...), 18, blockedAtBadRecords},
 		{"a buffer", "buffer", only("rebalance", "sigterm"), 2, nil},
-		{"transactions", "txn", []string{"--topic", "orders:3"}, 29, blockedAndResent},
+		{"transactions", "txn", []string{"--topic", "orders:3"}, 31, blockedAndResent},
 		{"idempotence and a dead letter topic", "guarded", append(only("fatal", "outage", "disconnect", "crash", "move"), threeBrokers...), 8,
 			map[string]cell.Outcome{"produce/before/fatal/first": cell.Moved}},
 		{"at least once", "relay", append(only("produce/*/kill/first", "produce/after/kill/last"), "--expect", "at-least-once"), 3,

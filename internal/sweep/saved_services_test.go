@@ -51,6 +51,7 @@ func TestSavedLosses(t *testing.T) {
 		{design: "queue", bug: "pool", effects: true, only: list{"share_acknowledge/after/kill/first"}, says: list{"o-01", "only after its work is done"}},
 		{design: "queue", bug: "rejects-retries", effects: true, only: list{"share_acknowledge/before/kill/first"}, says: list{"reject only"}},
 		{design: "txn", bug: "no-rewind", only: list{"produce/before/fatal/first"}, says: list{"o-01", "seek back"}},
+		{design: "txn-renews", bug: "reads-on", only: list{"transaction-timeout"}, says: list{"o-01", "without being read again", "Produce to invoices, not committed", "PASSED"}},
 		{design: "cooperative", bug: "forgets-late", input: "orders-12.jsonl", effects: true, broker: topic("orders", 2), only: list{"fetch/after/handover/first"}, says: list{"partitions that are revoked now"}},
 		{design: "batch", bug: "skips-the-rest", as: "batch-skips-at-tombstone", effects: true, only: list{"tombstone"}, says: list{"o-02", "go on with the rest of the batch"}},
 		{design: "batches", bug: "only-when-full", effects: true, only: list{"alone"}, says: list{`"o-01" (line 1)`}},

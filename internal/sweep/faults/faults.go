@@ -33,6 +33,7 @@ var table = []*Fault{
 	endTxnErrorFault,
 	endTxnDisconnectFault,
 	rejectedCommitFault,
+	txnTimeoutFault,
 	loseFault,
 	crashFault,
 	moveFault,

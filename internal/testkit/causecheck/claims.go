@@ -108,6 +108,10 @@ var causes = []claim{
 		return r.failuresBefore(c) != nil && r.has(is(trace.Stopped), between(0, c.Seconds))
 	})),
 	says(`(committed )?after an EndTxn had been rejected`, hasAct(hasFailed, func(a trace.Act) bool { return a.Kind == trace.Committed && !a.Applied })),
+	says(`committed by a later transaction without being read again`, ofCommit(func(r record, c trace.Commit) bool {
+		in := r.Trace.Inputs[r.Partition]
+		return !in.WasRepeated(r.Offset) && r.has(is(trace.Committed), hasFailed, between(0, c.Seconds))
+	})),
 	says(`committed while a partition had no leader`, committedAfterAct(func(a trace.Act) bool { return a.Kind == trace.Written && hasFailed(a) })),
 	says(`committed after a write had failed`, committedAfter(trace.Written)),
 	says(`committed after the write of its dead letter had failed`, func(e *evidence) bool {

@@ -20,6 +20,7 @@ const (
 	DropsPoll          Mistake = "drops-poll"
 	DropsFetch         Mistake = "drops-fetch"
 	DropsDeadLetter    Mistake = "drops-dead-letter"
+	IgnoresFencing     Mistake = "ignores-fencing"
 	RejectsRecord      Mistake = "rejects-record"
 	ReadsAborted       Mistake = "reads-aborted"
 	ForgetsState       Mistake = "forgets-state"

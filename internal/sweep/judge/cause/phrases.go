@@ -16,6 +16,7 @@ var phrases = map[Mistake]string{
 	DropsPoll:          "drops the rest of a poll after a failure",
 	DropsFetch:         "drops the records of a poll that has an error",
 	DropsDeadLetter:    "goes on when a dead letter is not stored",
+	IgnoresFencing:     "does not seek back when its producer is fenced",
 	RejectsRecord:      "rejects a record after a failure",
 	ReadsAborted:       "reads aborted transactions",
 	ForgetsState:       "keeps state only in memory",

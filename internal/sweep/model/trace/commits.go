@@ -191,6 +191,27 @@ func (t *Trace) endedTxnLocked(x *exchange, req *kmsg.EndTxnRequest) Event {
 	return e
 }
 
+// txnOfCommit returns the transactional id of a TxnOffsetCommit or an EndTxn, and "" for any other request.
+func txnOfCommit(req *wire.Request) string {
+	switch body := req.Body.(type) {
+	case *kmsg.TxnOffsetCommitRequest:
+		return body.TransactionalID
+	case *kmsg.EndTxnRequest:
+		return body.TransactionalID
+	}
+	return ""
+}
+
+// OldestTxnCommit returns the transactional id of the TxnOffsetCommit or EndTxn that has been in flight for the longest time, or "".
+func (t *Trace) OldestTxnCommit() string {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if len(t.txnCommits) == 0 {
+		return ""
+	}
+	return txnOfCommit(t.txnCommits[0].req)
+}
+
 func (t *Trace) setTxnLocked(life int, id string, open bool) {
 	if !open {
 		delete(t.pending, id)

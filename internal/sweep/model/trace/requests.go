@@ -41,6 +41,9 @@ func (t *Trace) beginLocked(x *exchange) {
 	if n := t.waitingLocked(x); n != nil {
 		*n++
 	}
+	if txnOfCommit(req) != "" {
+		t.txnCommits = append(t.txnCommits, x)
+	}
 	conn := t.useConnLocked(x)
 	if l.Ended {
 		if !conn.isBystander {
@@ -64,6 +67,7 @@ func (t *Trace) endLocked(x *exchange) {
 			t.countResponseLocked(x)
 		}
 	}
+	t.txnCommits = slices.DeleteFunc(t.txnCommits, func(other *exchange) bool { return other == x })
 	e := Event{}
 	switch body := x.req.Body.(type) {
 	case *kmsg.ProduceRequest:

@@ -37,6 +37,8 @@ type Trace struct {
 	acts     []Act
 	streaks  map[Attempt]Streak
 	carries  func(*wire.Batch) Carries // see KeepActs
+
+	txnCommits []*exchange // the TxnOffsetCommit and EndTxn requests in flight, oldest first
 }
 
 // A lifeEnd is what is known about a life that has ended.

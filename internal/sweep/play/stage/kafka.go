@@ -244,3 +244,13 @@ func (k *Kafka) AbortAbandoned() (aborted []string) {
 	}
 	return aborted
 }
+
+// ExpireHeldTransaction lets the transaction time out whose commit a fault rule holds, and returns its id. ok is false if it is not open.
+func (k *Kafka) ExpireHeldTransaction() (id string, ok bool) {
+	id = k.Trace.OldestTxnCommit()
+	if !k.Server.Backend.ExpireTransaction(id) {
+		return "", false
+	}
+	k.Trace.EndTransaction(id)
+	return id, true
+}
