@@ -196,17 +196,18 @@ func (b *Baseline) actsByRecord(r *recording.Recording) recordSet {
 }
 
 // carried returns, for each input record, the calls and writes that carry one of its words, such as its id.
+// It goes by words alone, so that the kinds and the names of their cells do not depend on whether a late write precedes the next file.
 func (b *Baseline) carried(acts []trace.Act, run string) recordSet {
 	all := make(recordSet, b.Spec.Input.Len())
 	for n := range acts {
-		if len(acts[n].Inputs) == 0 {
+		if len(acts[n].Named()) == 0 {
 			continue
 		}
 		what := b.phraseOf(&acts[n], run)
 		if what == "" {
 			continue
 		}
-		for _, i := range acts[n].Inputs {
+		for _, i := range acts[n].Named() {
 			if all[i] == nil {
 				all[i] = map[string]bool{}
 			}

@@ -68,7 +68,7 @@ func (b *Baseline) FindSteps(probe *recording.Recording) {
 	for n := range profile.Kinds {
 		b.markSteps(n)
 	}
-	b.numberAsOther()
+	b.numberAsOther(probe)
 	if other := b.otherWrites(profile.Kinds); other != nil {
 		profile.Kinds = append(profile.Kinds, trial.Kind{Name: trial.OtherWrites, Label: "other writes", Record: trial.AnyRecord, Steps: other})
 	}
@@ -159,7 +159,7 @@ func (b *Baseline) stepsOfRecord(record int, acts []trace.Act, probe *recording.
 			hasOthers = hasOthers || slices.ContainsFunc(acts[n].Inputs, isOther)
 		}
 	}
-	if !hasOwn && len(b.actsOf[record]) > 0 {
+	if !hasOwn && len(b.actsOf[record]) > 0 && !isNamedEarly(probe.Acts, record) {
 		// The record has stayed in a buffer, so take its acts from the reference run.
 		return b.stepsIn(b.usualActs, b.Run, record, ownAmong(b.usualActs, record))
 	}
@@ -168,6 +168,12 @@ func (b *Baseline) stepsOfRecord(record int, acts []trace.Act, probe *recording.
 		return b.stepsIn(acts, probe.Name, record, ownAmong(acts, record))
 	}
 	return b.stepsIn(acts, probe.Name, record, func(*trace.Act) bool { return true })
+}
+
+// isNamedEarly reports whether an act has the word of a record whose file is still closed. Such a word cannot tell which acts are the record's.
+// For example, the INSERT of an order has the amount that names its payment.
+func isNamedEarly(acts []trace.Act, record int) bool {
+	return slices.ContainsFunc(acts, func(a trace.Act) bool { return slices.Contains(a.ByWords, record) && !slices.Contains(a.Inputs, record) })
 }
 
 // writtenBefore returns the input records that a run has written before a time.
@@ -357,15 +363,27 @@ func atWork(acts []trace.Act) []trace.Act {
 	return acts
 }
 
-// numberAsOther sets Step.OtherNumber in the kinds of the earlier files.
-func (b *Baseline) numberAsOther() {
+// needsOrder reports whether the steps of a kind are known only because the files are fed in order. probe may be nil.
+func needsOrder(k *trial.Kind, probe *recording.Recording) bool {
+	if k.IsEarlier {
+		return true
+	}
+	if probe == nil {
+		return false
+	}
+	namesLaterFile := func(a trace.Act) bool { return a.ByWords != nil }
+	return isNamedEarly(probe.Acts, k.Record) || slices.ContainsFunc(probe.Survey.Alone[k.Record], namesLaterFile)
+}
+
+// numberAsOther sets Step.OtherNumber for the writes that would belong to no kind without the order of the files.
+func (b *Baseline) numberAsOther(probe *recording.Recording) {
 	all := b.Profile.Kinds
-	later := lists.Filter(all, func(k trial.Kind) bool { return !k.IsEarlier })
-	if len(later) == len(all) {
+	known := lists.Filter(all, func(k trial.Kind) bool { return !needsOrder(&k, probe) })
+	if len(known) == len(all) {
 		return
 	}
 	numbers := map[string]int{} // by the key of a step
-	for _, s := range b.otherWrites(later) {
+	for _, s := range b.otherWrites(known) {
 		numbers[s.Key()] = s.Number
 	}
 	for _, k := range all {

@@ -1,6 +1,9 @@
 package compare
 
-import "slices"
+import (
+	"slices"
+	"strings"
+)
 
 // Carried returns the input records that an output refers to.
 // inputs are certain: the output has a word that only this input record has, such as o-01.
@@ -23,6 +26,25 @@ func (x *Index) Carried(r *Record) (inputs, numbers []int) {
 		return named, nil // a short id such as 7 is certain only if no other record is named
 	}
 	return slices.Compact(inputs), slices.Compact(append(numbers, named...))
+}
+
+// AmongFirst corrects the results of Carried for a program that can know only the first n input records.
+// For example, an order and its payment have the same amount, which names the payment. But before any payment is fed, it means the order.
+func (x *Index) AmongFirst(n int, inputs, numbers []int) (certain, byChance []int) {
+	byChance = slices.Clip(numbers)
+	for _, input := range inputs {
+		if input < n {
+			certain = append(certain, input)
+			continue
+		}
+		holders := x.searched()[strings.ToLower(x.Name(input))]
+		if known, _ := slices.BinarySearch(holders, n); known == 1 {
+			certain = append(certain, holders[0])
+		} else {
+			byChance = append(byChance, input)
+		}
+	}
+	return certain, byChance
 }
 
 // Shared finds the shared words in an output, such as the id of an order with two events. It returns the first input record of each.

@@ -19,7 +19,7 @@ func (r Run) carries(values ...[]byte) (c Carries) {
 		values[i] = v[:min(len(v), left)]
 		left -= len(values[i])
 	}
-	c.Inputs, c.Numbers, c.Shared = r.Carries(values)
+	c = r.Carries(values)
 	c.OfInput = r.IsOfInput != nil && r.IsOfInput(values)
 	return c
 }

@@ -17,13 +17,13 @@ func testCarries(t *testing.T, server *Server) {
 	const id = "0b9f3c1e-52aa-4c47-8d10-6f2e9a7b5c01"
 	var uuid pgtype.UUID
 	check(t, uuid.Scan(id))
-	p := start(t, server, Run{Carries: func(values [][]byte) (inputs, _, _ []int) {
+	p := start(t, server, Run{Carries: func(values [][]byte) (c Carries) {
 		for i, word := range []string{"o-01", "70123", id} {
 			if slices.ContainsFunc(values, func(v []byte) bool { return bytes.Contains(v, []byte(word)) }) {
-				inputs = append(inputs, i)
+				c.Inputs = append(c.Inputs, i)
 			}
 		}
-		return inputs, nil, nil
+		return c
 	}})
 	for _, mode := range []string{"cache_statement", "simple_protocol"} { // values in binary, and as constants
 		conn, mark := connect(t, p.Vars(1)["DB"]+"&default_query_exec_mode="+mode), p.Mark()

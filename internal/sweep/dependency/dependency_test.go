@@ -49,14 +49,14 @@ func start(t *testing.T, s *Server, run Run) *Proxy {
 }
 
 // carrying returns a Run.Carries for input records that each have one word.
-func carrying(words ...string) func([][]byte) (inputs, numbers, shared []int) {
-	return func(values [][]byte) (inputs, _, _ []int) {
+func carrying(words ...string) func([][]byte) Carries {
+	return func(values [][]byte) (c Carries) {
 		for i, word := range words {
 			if slices.ContainsFunc(values, func(v []byte) bool { return bytes.Contains(v, []byte(word)) }) {
-				inputs = append(inputs, i)
+				c.Inputs = append(c.Inputs, i)
 			}
 		}
-		return inputs, nil, nil
+		return c
 	}
 }
 

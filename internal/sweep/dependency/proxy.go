@@ -30,7 +30,7 @@ type Run struct {
 	// ThinsCalls saves memory in a run that asks only which shapes an instance has called, and not how often.
 	ThinsCalls bool
 	// Carries returns the input records whose words are in the values of a call; see the type Carries. Any goroutine calls it.
-	Carries func(values [][]byte) (inputs, numbers, shared []int)
+	Carries func(values [][]byte) Carries
 	// IsOfInput tells the values of a call from those that the service writes on its own. It needs Carries, and may be nil.
 	IsOfInput func(values [][]byte) bool
 	// Connections returns the local ports of the service's open connections to some addresses, and the paths of the unix sockets

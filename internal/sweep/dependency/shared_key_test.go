@@ -8,13 +8,13 @@ import (
 )
 
 func TestSharedKey(t *testing.T) {
-	carries := func(values [][]byte) (inputs, _, _ []int) {
+	carries := func(values [][]byte) (c Carries) {
 		for i, id := range []string{"o-01", "o-02"} {
 			if bytes.Contains(values[0], []byte(id)) {
-				inputs = append(inputs, i)
+				c.Inputs = append(c.Inputs, i)
 			}
 		}
-		return inputs, nil, nil
+		return c
 	}
 	for name, c := range map[string]struct {
 		first, second, header string

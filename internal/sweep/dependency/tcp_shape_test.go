@@ -30,14 +30,14 @@ func converse(t *testing.T, scheme, path string, turns ...turn) *Proxy {
 	probe, err := listener.Accept()
 	check(t, err)
 	probe.Close()
-	p := start(t, s, Run{Carries: func(values [][]byte) (inputs, numbers, shared []int) {
+	p := start(t, s, Run{Carries: func(values [][]byte) (c Carries) {
 		isCarrier := func(v []byte) bool {
 			return bytes.Contains(v, []byte("\x04o-02")) || bytes.Contains(v, []byte("o-02")) && !bytes.Contains(v, []byte{0})
 		}
 		if slices.ContainsFunc(values, isCarrier) {
-			inputs = []int{1}
+			c.Inputs = []int{1}
 		}
-		return inputs, nil, nil
+		return c
 	}})
 	own, _ := p.Addresses()
 	client, err := net.Dial("tcp", own[0].String())

@@ -93,6 +93,7 @@ type Carries struct {
 	Inputs  []int // by a word that names the record
 	Numbers []int // by a number of the record, which the call may have by chance
 	Shared  []int `json:",omitempty"` // by an id that several records have: the first of them
+	ByWords []int `json:",omitempty"` // see trace.Carries
 
 	OfInput bool `json:",omitempty"` // the program does not write these values on its own
 }

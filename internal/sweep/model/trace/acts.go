@@ -60,8 +60,29 @@ type Carries struct {
 	Inputs  []int `json:",omitempty"` // by a word that names the record
 	Numbers []int `json:",omitempty"` // by a number of the record, which the request may have by chance
 	Shared  []int `json:",omitempty"` // by an id that several records have: the first of them
+	// ByWords is nil unless the words name a record of a file that is not open yet. Then it has what Inputs would be with all files open.
+	ByWords []int `json:",omitempty"`
 
 	OfInput bool `json:",omitempty"` // a word tells it from what the program writes on its own; false if it writes nothing so
+}
+
+// Named returns the records that the words of a request name, whenever it comes.
+func (c *Carries) Named() []int {
+	if c.ByWords != nil {
+		return c.ByWords
+	}
+	return c.Inputs
+}
+
+// Add adds what another part of the request carries.
+func (c *Carries) Add(other Carries) {
+	if c.ByWords != nil || other.ByWords != nil {
+		c.ByWords = append(slices.Clip(c.Named()), other.Named()...)
+	}
+	c.Inputs = append(c.Inputs, other.Inputs...)
+	c.Numbers = append(c.Numbers, other.Numbers...)
+	c.Shared = append(c.Shared, other.Shared...)
+	c.OfInput = c.OfInput || other.OfInput
 }
 
 // A TxnPart says what an act does in the transaction of its connection.
@@ -149,8 +170,9 @@ func carriedBy(req *wire.Request, carries func(*wire.Batch) Carries) map[string]
 	all := make(map[string]Carries)
 	for i := range req.Batches {
 		b := &req.Batches[i]
-		c, earlier := carries(b), all[b.Topic]
-		all[b.Topic] = Carries{append(earlier.Inputs, c.Inputs...), append(earlier.Numbers, c.Numbers...), append(earlier.Shared, c.Shared...), earlier.OfInput || c.OfInput}
+		c := all[b.Topic]
+		c.Add(carries(b))
+		all[b.Topic] = c
 	}
 	return all
 }

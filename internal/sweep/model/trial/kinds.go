@@ -47,7 +47,7 @@ type Step struct {
 	Dependency string // "" for a Produce
 	Topic      string
 	Number     int // among the calls to the dependency, from 1
-	// OtherNumber is its Number among the writes that only the topics before Input.FirstHit cause, or 0. Patterns know those as @other, too.
+	// OtherNumber is its Number among the writes that belong to a kind only if the files are fed in order, or 0. Patterns know those as @other, too.
 	OtherNumber int
 
 	HasCells bool // the usual cells, whose names have no @, already hit it

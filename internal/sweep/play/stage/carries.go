@@ -7,6 +7,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/readback"
 	"github.com/fencepostmq/fencepost/internal/recordbatch"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trace"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/wire"
@@ -32,9 +33,7 @@ func (s *Stage) batchCarries(b *wire.Batch) (c trace.Carries) {
 			record.Headers = append(record.Headers, readback.Header{Key: h.Key, Value: h.Value})
 		}
 		record = registry.DecodeRecord(b.Topic, record)
-		inputs, numbers := s.config.Input.Index.Carried(&record)
-		c.Shared = append(c.Shared, s.config.Input.Index.Shared(&record)...)
-		c.Inputs, c.Numbers = append(c.Inputs, inputs...), append(c.Numbers, numbers...)
+		c.Add(s.carries(&record))
 		c.OfInput = s.filter.isOfInput(&record) || c.OfInput
 		if seen++; seen == maxCarriers {
 			return errEnough
@@ -74,10 +73,21 @@ func (s *Stage) hits(at trial.Point) func(*wire.Request) bool {
 }
 
 // valuesCarry is for dependency.Run.Carries.
-func (c *Config) valuesCarry(values [][]byte) (inputs, numbers, shared []int) {
-	record := recordOf(values)
-	inputs, numbers = c.Input.Index.Carried(record)
-	return inputs, numbers, c.Input.Index.Shared(record)
+func (s *Stage) valuesCarry(values [][]byte) dependency.Carries {
+	return dependency.Carries(s.carries(recordOf(values)))
+}
+
+// carries returns the input records that a record or the values of a call are about. None is of a file that is still closed.
+// One of an earlier file keeps its acts, because a relay, a batch or a retry may handle it late.
+func (s *Stage) carries(r *compare.Record) (c trace.Carries) {
+	x := s.config.Input.Index
+	c.Inputs, c.Numbers = x.Carried(r)
+	c.Shared = x.Shared(r)
+	if open := s.Input.openRecords(); len(c.Inputs) > 0 && slices.Max(c.Inputs) >= open {
+		c.ByWords = c.Inputs
+		c.Inputs, c.Numbers = x.AmongFirst(open, c.Inputs, c.Numbers)
+	}
+	return c
 }
 
 func recordOf(values [][]byte) *compare.Record {

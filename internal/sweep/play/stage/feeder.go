@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/recordfile"
@@ -32,15 +33,17 @@ type Feeder struct {
 	fedAt      time.Time
 
 	// If the files are fed in order, records beyond the open file wait for OpenNext.
-	open   int // how many records may be written
-	wanted int // how many a script has asked for
+	open   atomic.Int64 // see openRecords
+	wanted int          // how many a script has asked for
 
 	isLate func(record int) bool // see HoldBack; may be nil
 	late   []outgoing
 }
 
 func newFeeder(s *Status, k *Kafka, c *Config) *Feeder {
-	return &Feeder{status: s, kafka: k, config: c, end: c.Input.Len(), open: c.Input.EndOfFile(0), partitions: map[string]int32{}, ends: map[trace.Partition]int64{}}
+	f := &Feeder{status: s, kafka: k, config: c, end: c.Input.Len(), partitions: map[string]int32{}, ends: map[trace.Partition]int64{}}
+	f.open.Store(int64(c.Input.EndOfFile(0)))
+	return f
 }
 
 // Fed returns how many records are written.
@@ -161,7 +164,7 @@ type remark struct {
 
 // take returns the next records until there are n, and notes them in the timeline.
 func (f *Feeder) take(n int, r remark) (all []outgoing) {
-	if n = min(n, f.end, f.open); f.fed >= n || f.status.Err() != nil {
+	if n = min(n, f.end, f.openRecords()); f.fed >= n || f.status.Err() != nil {
 		return nil
 	}
 	f.times = append(f.times, slices.Repeat([]float64{f.kafka.Trace.Seconds(time.Now())}, n-f.fed)...)

@@ -53,7 +53,7 @@ func (s *Stage) startProxy(server *dependency.Server) (*Proxy, error) {
 		Instances:   len(s.Instances),
 		Expand:      func(url string) string { return s.Commands.Variables.Expand(url, 0) },
 		IsInputWord: c.Input.Index.HasWord,
-		Carries:     c.valuesCarry,
+		Carries:     s.valuesCarry,
 		IsOfInput:   func(values [][]byte) bool { return s.filter.isOfInput(recordOf(values)) },
 		SkipTable:   func(name string) bool { return p.ignores(p.prefix + name) },
 		ChooseName: func(name, former string) string {
