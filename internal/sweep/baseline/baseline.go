@@ -79,6 +79,7 @@ type Baseline struct {
 	AloneFed      []trace.Location
 	AloneRun      string
 	usualActs     []trace.Act
+	lagOutputs    compare.Run // without faults; nil unless the input has lags
 	usualInputs   map[trace.Partition]trace.Input
 	actsOf        [][]string   // the calls and writes with the words of each record, see phraseOf
 	kindOf        []int        // see KindOf

@@ -9,7 +9,9 @@ import (
 	"unicode"
 
 	"github.com/fencepostmq/fencepost/internal/lists"
+	"github.com/fencepostmq/fencepost/internal/sweep/baseline/kinds"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/compare/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 )
@@ -26,6 +28,9 @@ func (b *Baseline) findLags(r *recording.Recording) (lags []trial.InputLag) {
 		lags = b.partitionLag(r)
 	} else {
 		lags = b.topicLags()
+	}
+	if lags != nil {
+		b.lagOutputs = r.Outputs
 	}
 	for i := range lags {
 		lags[i].History = historySinks(in.Index, r.Outputs, lags[i].Pairs)
@@ -115,8 +120,49 @@ func historySinks(x *compare.Index, outputs compare.Run, pairs []trial.Overtakin
 
 // OutputsOf returns how many outputs name either record of a pair.
 func OutputsOf(x *compare.Index, p trial.Overtaking, outputs []compare.Record) int {
-	names := []string{p.ID, x.Name(p.Late), x.Name(p.Early)}
+	return countMentions(namesOf(x, p), outputs)
+}
+
+func namesOf(x *compare.Index, p trial.Overtaking) []string {
+	return []string{p.ID, x.Name(p.Late), x.Name(p.Early)}
+}
+
+func countMentions(names []string, outputs []compare.Record) int {
 	return lists.Count(outputs, func(r compare.Record) bool {
 		return slices.ContainsFunc(names, func(name string) bool { return compare.Mentions(&r, name) })
 	})
+}
+
+// sharedRows returns the tables in which related records write one row together. It needs the steps of the kinds.
+//
+// Such a table may also look like a history. For example, the first sent and the first refused parcel have a row each.
+func (b *Baseline) sharedRows() []string {
+	var pairs []trial.Overtaking
+	for _, lag := range b.Profile.InputLags {
+		pairs = append(pairs, lag.Pairs[:min(len(lag.Pairs), maxHistoryPairs)]...)
+	}
+	pairs = lists.Filter(pairs, func(p trial.Overtaking) bool { return p.ID != "" })
+	return lists.Filter(b.Survey.WrittenTables, func(table string) (isShared bool) {
+		for _, p := range pairs {
+			// A short name, such as the amount 3, is also in the versions of other rows.
+			names := lists.Filter(namesOf(b.Spec.Input.Index, p), func(name string) bool { return name == p.ID || len(name) >= compare.MinIDLength })
+			rows := countMentions(names, b.lagOutputs[table])
+			if rows > 1 {
+				return false
+			}
+			if rows == 1 && b.kindWrites(p.Late, table) && b.kindWrites(p.Early, table) {
+				isShared = true
+			}
+		}
+		return isShared
+	})
+}
+
+// kindWrites reports whether the kind of a record has a step that writes to a table.
+func (b *Baseline) kindWrites(record int, table string) bool {
+	kind := b.KindOf(record)
+	if kind == kinds.None {
+		return false
+	}
+	return slices.ContainsFunc(b.Profile.Kinds[kind].Steps, func(s trial.Step) bool { return s.Writes && s.Access().WritesTo(phrase.UserName(table)) })
 }

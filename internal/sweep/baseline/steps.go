@@ -75,6 +75,7 @@ func (b *Baseline) FindSteps(probe *recording.Recording) {
 	for n := range profile.Kinds {
 		b.completeKind(&profile.Kinds[n])
 	}
+	profile.SharedRows = b.sharedRows()
 	if profile.LastWrite == nil {
 		profile.LastWrite = lastOfSeveralWrites(&profile.Kinds[0])
 	}
@@ -173,7 +174,9 @@ func (b *Baseline) stepsOfRecord(record int, acts []trace.Act, probe *recording.
 // isNamedEarly reports whether an act has the word of a record whose file is still closed. Such a word cannot tell which acts are the record's.
 // For example, the INSERT of an order has the amount that names its payment.
 func isNamedEarly(acts []trace.Act, record int) bool {
-	return slices.ContainsFunc(acts, func(a trace.Act) bool { return slices.Contains(a.ByWords, record) && !slices.Contains(a.Inputs, record) })
+	return slices.ContainsFunc(acts, func(a trace.Act) bool {
+		return slices.Contains(a.ByWords, record) && !slices.Contains(a.Inputs, record)
+	})
 }
 
 // writtenBefore returns the input records that a run has written before a time.

@@ -123,6 +123,26 @@ func (s *statuses) list(sink *Sink) {
 	}
 }
 
+// HasWrongStatus reports whether some rows of a table have a wrong text, and no column of statuses is right in all of them.
+func (r *Reference) HasWrongStatus(sink string, rows []Record) bool {
+	t, isTable := r.expectations[sink].(*table)
+	if !isTable || t.values == nil {
+		return false
+	}
+	v, run := t.values, groupRows(rows, t.values.identity)
+	isWrong := func(c Column) bool {
+		return slices.ContainsFunc(v.changed, func(id string) bool {
+			want, _ := v.want.text(id, c)
+			got, _ := run.text(id, c)
+			return len(run.rows[id]) > 0 && !bytes.Equal(want, got)
+		})
+	}
+	if len(v.statuses.columns) > 0 {
+		return lists.Every(v.statuses.columns, isWrong)
+	}
+	return slices.ContainsFunc(v.states, isWrong) // the program copies its status from the input
+}
+
 // withoutStatuses returns the wrong fields of a sink, apart from the statuses that Compare has.
 func (r *Reference) withoutStatuses(sink string, rows []Record, fields []Difference) []Difference {
 	t, isTable := r.expectations[sink].(*table)

@@ -35,12 +35,22 @@ func Lag(r *recording.Recording, b *baseline.Baseline) []Problem {
 	if hasStalled(r, b, lag) {
 		p = stalledByLag(r, b, lag)
 	} else if findings := HarmOfLag(b, r.Outputs); len(findings) > 0 {
-		p = harmedByLag(r, b, lag, &findings[0])
+		proven := slices.IndexFunc(findings, func(f compare.Finding) bool { return !mayBeHarmless(b, &f, r.Outputs) })
+		p = harmedByLag(r, b, lag, &findings[max(0, proven)])
+		if proven < 0 {
+			p.Unproven = "the table may keep a history, such as the last event of each row, and its status is not known to be wrong"
+		}
 	} else {
 		return nil
 	}
 	p.IsWrong, p.Mistake, p.Advice = true, cause.NeedsOrder, lagAdvice
 	return []Problem{p}
+}
+
+// mayBeHarmless reports whether wrong values may only show the way that a row has taken, in a table that also looks like a history.
+// For example, the status is SENT as without faults, but last_event names the late payment.
+func mayBeHarmless(b *baseline.Baseline, f *compare.Finding, outputs compare.Run) bool {
+	return f.Kind == compare.WrongValue && isHistory(b, f.Sink) && !b.Reference.HasWrongStatus(f.Sink, outputs[f.Sink])
 }
 
 // hasStalled reports whether the program has not come to its end. The run also counts as stuck if outputs are missing and some input is
@@ -102,7 +112,7 @@ func countsAfterLag(b *baseline.Baseline, d compare.Difference, outputs compare.
 	case compare.Unexpected: // such as a row that comes back after its deletion; a table of early records is empty without faults
 		return phrase.IsTable(d.Sink) && !isHistory(b, d.Sink) && sinkNamed(b, d.Sink).Records > 0
 	}
-	if isHistory(b, d.Sink) {
+	if isHistory(b, d.Sink) && !slices.Contains(b.Profile.SharedRows, d.Sink) {
 		return false // such as the balance after each payment
 	}
 	if d.IsVersion {

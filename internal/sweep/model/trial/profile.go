@@ -28,6 +28,8 @@ type Profile struct {
 	BulkCalls []string   // the dependencies that get several records in one call
 	Shares    Shares
 	InputLags []InputLag
+	// SharedRows has the tables in which the related records of those lags write one row together.
+	SharedRows []string
 
 	TopicEnd  *NamedRecord // the last record of the input topic that is finished first, while another still gets records; or nil
 	LastTopic *NamedRecord // the first record of the last topic, if that waits for earlier files; or nil
