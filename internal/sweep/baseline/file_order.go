@@ -120,6 +120,16 @@ func (b *Baseline) lastTopic() *trial.NamedRecord {
 	return &trial.NamedRecord{Name: b.NameOf(record), Record: record}
 }
 
+// inLastFile returns nil unless the files are fed in order, and the program commits nothing.
+func (b *Baseline) inLastFile() *trial.NamedRecord {
+	in, profile := b.Spec.Input, &b.Profile
+	if !in.FeedsInOrder() || profile.Commits+profile.TxnCommits+profile.Acknowledges > 0 {
+		return nil
+	}
+	record := (in.StartOfLastFile() + in.Len()) / 2
+	return &trial.NamedRecord{Name: b.NameOf(record), Record: record}
+}
+
 // splitsGroups reports whether a run has put records without a key into different partitions, although they share an id.
 func splitsGroups(in *spec.Input, r *recording.Recording) bool {
 	for record, first := range in.Groups() {

@@ -35,6 +35,7 @@ func (b *Baseline) FindKinds(x, y *recording.Recording) {
 	choice := kinds.Choose(b.unitsOf(x, y, sinks, first), []int{first}, b.Spec.MaxKinds)
 	b.kindOf, b.Profile.Data = choice.Of, choice.Data
 	b.Profile.TopicEnd, b.Profile.LastTopic, b.Profile.InputLags = b.firstTopicEnd(), b.lastTopic(), b.findLags(x)
+	b.Profile.InLastFile = b.inLastFile()
 	b.Profile.LastWrite, b.Profile.BulkCalls = b.lastItem(x, y), bulkCalls(x.Acts)
 	for n, k := range choice.Kinds {
 		in := b.Spec.Input.Index.Input(k.Unit)

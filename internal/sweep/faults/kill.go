@@ -31,6 +31,10 @@ func killCells(profile *trial.Profile) (all []trial.Trial, _ []trial.Untried) {
 		all = slices.Concat(all, profile.Trials(t, cell.Before, cell.Kill, "kill"), profile.Trials(t, cell.After, cell.Kill, "kill"))
 	}
 	all = append(all, profile.Trials(profile.FetchTarget(), cell.After, cell.Kill, "kill")...)
+	if at := profile.InLastFile; at != nil && profile.Has(trial.NeedsInput) {
+		// The first Fetch with records is in the first file. A restart there cannot show that the work of the last one is repeated.
+		all = append(all, profile.FetchTarget().Trial(cell.After, cell.Kill, "kill", cell.FirstRequest).At(at.Name, at.Record))
+	}
 	atWrites := profile.AtCalls(cell.After, cell.Kill, trial.Hold, isWrite)
 	return slices.Concat(all, profile.InEachTopic(cell.Kill, killInFlight), atWrites), nil
 }

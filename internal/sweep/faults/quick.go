@@ -87,7 +87,7 @@ func findsMostInService(t trial.Trial, plan []trial.Trial) bool {
 		return slices.ContainsFunc(plan, func(other trial.Trial) bool { return other.Process == t.Process && other.Matches(pattern) })
 	}
 	switch {
-	case t.Fault == faultMidPoll:
+	case t.Fault == faultMidPoll, trial.IsKillInLastFile(t.Cell):
 		return true
 	case isAtLastWrite(t.Cell):
 		return t.Fault != faultOvertaken

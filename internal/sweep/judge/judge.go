@@ -62,6 +62,9 @@ func judgeService(decision *Decision, r *recording.Recording, b *baseline.Baseli
 	if b.Profile.IsAtTopicEnd(r.Cell) {
 		doubtAtTopicEnd(decision.Problems, b)
 	}
+	if trial.IsKillInLastFile(r.Cell) {
+		doubtAfterRereading(decision, r, b)
+	}
 	if rules.CopiedIDs != nil {
 		doubtAfterCopy(decision.Problems, b.Spec.Input.Index, rules.CopiedIDs(b))
 	}

@@ -36,7 +36,7 @@ type Problem struct {
 	Key             string           `json:"-"` // is equal for problems with one cause but no Mistake; "" to go by Cause and Advice
 	Warns           bool             `json:"-"` // it is a finding although it is not wrong
 	Unproven        string           `json:"-"` // why a correct program may have it, too, or ""
-	IsExempt        bool             `json:"-"` // from --forbid undecided, because the doubt comes only from a record that the sweep has added
+	IsExempt        bool             `json:"-"` // from --forbid undecided, because the doubt comes only from a record that the sweep has added, or an order that it cannot keep
 	Reach           cause.Reach      `json:"-"`
 	LeadsToRetry    bool             `json:"-"` // its advice does, see cause.WithFailureRule
 	MayBeOnlyLogged bool             `json:"-"` // see failFailureRecords

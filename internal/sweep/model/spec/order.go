@@ -70,6 +70,12 @@ func (in *Input) EndOfFile(record int) int {
 	return end
 }
 
+// StartOfLastFile returns the first record of the last file. The files must be fed in order.
+func (in *Input) StartOfLastFile() int {
+	last := in.FileOf(in.Len() - 1)
+	return slices.IndexFunc(in.sources, func(r inputRecord) bool { return r.flag == last })
+}
+
 // IsKeyless reports whether the sweep is free to choose the partition of a record.
 func (in *Input) IsKeyless(record int) bool {
 	return in.Records[record].Partition == recordfile.AnyPartition && in.Records[record].Key == nil

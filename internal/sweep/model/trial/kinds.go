@@ -137,6 +137,11 @@ func (pr *Profile) IsAtTopicEnd(c cell.Cell) bool {
 	return pr.TopicEnd != nil && c.Kind == pr.TopicEnd.Name && c.API == "offset_commit" && c.Phase == cell.After
 }
 
+// IsKillInLastFile reports whether a cell is the kill in the last file of a program that commits nothing.
+func IsKillInLastFile(c cell.Cell) bool {
+	return c.API == "fetch" && c.Fault == cell.Kill && c.Kind != "" && c.Request == ""
+}
+
 // For returns a trial for an input in which its record has another index.
 func (t Trial) For(record int) Trial {
 	t.Record = record

@@ -33,6 +33,8 @@ type Profile struct {
 
 	TopicEnd  *NamedRecord // the last record of the input topic that is finished first, while another still gets records; or nil
 	LastTopic *NamedRecord // the first record of the last topic, if that waits for earlier files; or nil
+	// InLastFile is the record in the middle of the last file, if that waits for earlier ones and the program commits nothing; or nil.
+	InLastFile *NamedRecord
 
 	Records    int // of the input
 	Leading    int // how many of them precede the first record with all effects
