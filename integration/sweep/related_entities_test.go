@@ -1,0 +1,122 @@
+//go:build unix
+
+package sweep_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/fencepostmq/fencepost/internal/cell"
+	"github.com/fencepostmq/fencepost/internal/testkit/tier"
+)
+
+// This file has the designs of ../service/files.go, whose events have no id but that of their entity.
+
+// entityLines returns an event for each number from first to last. Without cents, it has only the id.
+func entityLines(first, last int, cents func(n int) int) (lines []string) {
+	for n := first; n <= last; n++ {
+		if cents == nil {
+			lines = append(lines, fmt.Sprintf(`{"id": "p-%d"}`+"\n", n))
+		} else {
+			lines = append(lines, fmt.Sprintf(`{"id": "p-%d", "cents": %d}`+"\n", n, cents(n)))
+		}
+	}
+	return lines
+}
+
+func hundreds(n int) int { return 137 * n }
+
+// parcelFlags returns the flags for twelve paid parcels, of which eight are sent and three refused. A payment repeats the amount of its parcel.
+func parcelFlags(t *testing.T, cents func(n int) int) []string {
+	return []string{
+		"--in-order", inputOf(t, "placed", entityLines(10, 21, cents)), inputOf(t, "paid", entityLines(10, 21, cents)),
+		inputOf(t, "sent", entityLines(10, 17, nil)), inputOf(t, "refused", entityLines(19, 21, nil)), withTables(t, "files.sql"),
+	}
+}
+
+// bankFlags returns the flags for six accounts and eighteen transfers.
+func bankFlags(t *testing.T) []string {
+	var transfers []string
+	for n := range 18 {
+		account := 10 + n/3
+		transfers = append(transfers, entityLines(account, account, func(int) int { return hundreds(10 + n) })...)
+	}
+	opened := entityLines(10, 15, func(n int) int { return 50_000 + 700*n })
+	return []string{"--in-order", inputOf(t, "opened", opened), inputOf(t, "transfers", transfers), withTables(t, "files.sql"), "--ignore=positions"}
+}
+
+// TestRelatedCallsOfLaterFile has payments that are named by their amounts, which the INSERTs of their parcels have, too.
+func TestRelatedCallsOfLaterFile(t *testing.T) {
+	tier.Need(t, tier.Full)
+	t.Parallel()
+	const cut = "DATABASE_URL/before/cut/1@paid-1"
+	for bug, outcome := range map[string]cell.Outcome{"skips-failures": cell.Lost, "": cell.ExactlyOnce} {
+		t.Run(string(outcome), func(t *testing.T) {
+			t.Parallel()
+			r := sweepCommand(t, nil, []string{
+				"--in-order", inputOf(t, "placed", entityLines(10, 25, hundreds)), inputOf(t, "paid", entityLines(10, 21, hundreds)),
+				withTables(t, "files.sql"), "--ignore=parcels.version", "--only=DATABASE_URL/before/cut/1@other",
+			}, service(t, "parcels", bug))
+			if c := wantCell(t, r, cut, outcome); c.Breaks != (bug != "") || !strings.Contains(c.Call, "(id, status)") {
+				t.Errorf("breaks is %v at %q; want the statement of a payment", c.Breaks, c.Call)
+			}
+		})
+	}
+}
+
+// TestRelatedLagWithBranches has tables with one row for each parcel that also look like a history: sent and refused parcels have different rows.
+func TestRelatedLagWithBranches(t *testing.T) {
+	tier.Need(t, tier.Full)
+	t.Parallel()
+	const lag = "input/before/lag/first-in-paid"
+	small := func(n int) int { return n - 9 } // as the versions of other rows
+	for name, c := range map[string]struct {
+		design, bug string
+		cents       func(int) int
+		outcome     cell.Outcome
+		says        string
+	}{
+		"a status is set back":           {"parcels", "resets-status", hundreds, cell.WrongValue, `is "PAID", and "SENT" without faults`},
+		"the amounts are small":          {"parcels", "resets-status", small, cell.WrongValue, `is "PAID", and "SENT" without faults`},
+		"the status is right":            {"parcels", "", hundreds, cell.ExactlyOnce, ""},
+		"only the last event differs":    {"parcel-trail", "", hundreds, cell.WrongValue, "this only warns"},
+		"the status differs beside that": {"parcel-trail", "resets-status", hundreds, cell.WrongValue, "parcels.status"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			r := sweepCommand(t, nil, append(parcelFlags(t, c.cents), "--forbid=lag", "--only="+lag), service(t, c.design, c.bug))
+			wantCell(t, r, lag, c.outcome, c.says)
+			if r.Passed() != (c.bug == "") {
+				t.Errorf("passed is %v, with the notes %v", r.Passed(), r.Notes)
+			}
+		})
+	}
+}
+
+func TestRelatedKillInLastFile(t *testing.T) {
+	tier.Need(t, tier.Full)
+	t.Parallel()
+	const kill = "fetch/after/kill/first@transfers-10"
+	for name, c := range map[string]struct {
+		design, bug, flag string
+		outcome           cell.Outcome
+		says              string
+		passes            bool
+	}{
+		"transfers are booked again": {"bank", "books-again", "--expect=exactly-once", cell.WrongValue, "accounts.cents", false},
+		"that is allowed":            {"bank", "books-again", "--expect=at-least-once", cell.WrongValue, "", true},
+		"the position is stored":     {"bank", "", "--expect=exactly-once", cell.ExactlyOnce, "", true},
+		"a view takes another way":   {"bank-view", "", "--ignore=accounts.changed_by", cell.WrongValue, "this only warns", true},
+		"only a text shows that way": {"bank-view", "", "--ignore=accounts.last_cents", cell.Undecided, "accounts.changed_by", true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			r := sweepCommand(t, nil, append(bankFlags(t), "--quick", "--forbid=undecided", c.flag, "--only="+kill), service(t, c.design, c.bug))
+			wantCell(t, r, kill, c.outcome, c.says)
+			if r.Passed() != c.passes {
+				t.Errorf("passed is %v, with the notes %v", r.Passed(), r.Notes)
+			}
+		})
+	}
+}
