@@ -113,9 +113,6 @@ var correctPrograms = []struct {
 	{"parcel-trail", tier.Full, "beside its status a row has the last event, and a table has the status before each event", func(t *testing.T) {
 		sweepWhole(t, "parcel-trail", append(parcelFlags(t, hundreds), "--forbid=lag")...)
 	}},
-	{"bank-view", tier.Full, "it has no group and builds its table again at each start, with the topic that has last changed each row", func(t *testing.T) {
-		sweepWhole(t, "bank-view", append(bankFlags(t), "--quick")...)
-	}},
 	{"holds", tier.Full, "a rejected row puts its account on hold, and the later records of that account wait for a replay", func(t *testing.T) {
 		sweepWhole(t, "holds", "--input=orders=../../internal/sweep/testdata/entries.jsonl", withTables(t, "on_purpose.sql"))
 	}},

@@ -65,6 +65,15 @@ func TestRelatedCallsOfLaterFile(t *testing.T) {
 	}
 }
 
+// TestRelatedRepeatedKind pins a cell that users have in their patterns. A sent parcel has the steps of a payment, so the cell runs only on request.
+func TestRelatedRepeatedKind(t *testing.T) {
+	tier.Need(t, tier.Full)
+	t.Parallel()
+	const cut = "DATABASE_URL/before/cut/2@sent-1"
+	r := sweepCommand(t, nil, append(parcelFlags(t, hundreds), "--only="+cut), service(t, "parcel-trail", ""))
+	wantCell(t, r, cut, cell.ExactlyOnce)
+}
+
 // TestRelatedLagWithBranches has tables with one row for each parcel that also look like a history: sent and refused parcels have different rows.
 func TestRelatedLagWithBranches(t *testing.T) {
 	tier.Need(t, tier.Full)

@@ -59,6 +59,7 @@ func (b *Baseline) FindSteps(probe *recording.Recording) {
 		if !probe.Survey.LacksActs {
 			b.Alone, b.AloneFed, b.AloneRun = story.NewRun(probe.Acts, &probe.Trace), probe.Fed, probe.Name
 		}
+		profile.NamesLaterFiles = slices.ContainsFunc(probe.Acts, namesLaterFile)
 		for n, k := range profile.Kinds {
 			if acts, ok := probe.Survey.Alone[k.Record]; ok && !b.isWrittenOnlyInProbe(acts, k) {
 				profile.Kinds[n].Steps = b.stepsOfRecord(k.Record, acts, probe)
@@ -366,6 +367,8 @@ func atWork(acts []trace.Act) []trace.Act {
 	return acts
 }
 
+func namesLaterFile(a trace.Act) bool { return a.ByWords != nil }
+
 // needsOrder reports whether the steps of a kind are known only because the files are fed in order. probe may be nil.
 func needsOrder(k *trial.Kind, probe *recording.Recording) bool {
 	if k.IsEarlier {
@@ -374,7 +377,6 @@ func needsOrder(k *trial.Kind, probe *recording.Recording) bool {
 	if probe == nil {
 		return false
 	}
-	namesLaterFile := func(a trace.Act) bool { return a.ByWords != nil }
 	return isNamedEarly(probe.Acts, k.Record) || slices.ContainsFunc(probe.Survey.Alone[k.Record], namesLaterFile)
 }
 

@@ -47,7 +47,9 @@ func cellsOfKind(profile *trial.Profile, kind int) (all []trial.Trial) {
 			if isRedundant(profile, trial.PointsAt(steps, s.Dependency), t) {
 				continue
 			}
-			if repeatsEarlier && !repeatedKindGetsCell(steps, i, t) {
+			t.IsRedundant = repeatsEarlier && !repeatedKindGetsCell(steps, i, t)
+			// If words name later files, only the order may show that two kinds have the same steps. Users have patterns for the cells of both.
+			if t.IsRedundant && !profile.NamesLaterFiles {
 				continue
 			}
 			all = append(all, t)
