@@ -40,17 +40,19 @@ func (a *Application) newExpected(r *recording.Recording) *Expected {
 }
 
 // Choices returns the requests that were not sent, which must have no effect, and the failed ones, which may have all their effects or none.
-// A request without any effect is in neither list.
+// An unsent request is listed even if it usually has no effect: a second cancellation succeeds in a run that leaves out only the first.
 func (a *Application) Choices(exchanges []recording.Exchange) (unsent, failed []int) {
 	for i, x := range exchanges {
+		if x.Sends == 0 {
+			unsent = append(unsent, i)
+			continue
+		}
 		if len(a.Effects[i]) == 0 {
 			continue // the state is the same with and without the request
 		}
 		hasNewError := !recording.IsGood(x.Status) && x.Status != a.Whole.Statuses[i]
 		isDenied := x.Denial != "" // as by "ok": false in a response with status 200
-		if x.Sends == 0 {
-			unsent = append(unsent, i)
-		} else if hasNewError || isDenied {
+		if hasNewError || isDenied {
 			failed = append(failed, i)
 		}
 	}
@@ -68,7 +70,7 @@ func (a *Application) allows(e *Expected, exchanges []recording.Exchange) bool {
 	unsent, failed := a.Choices(exchanges)
 	for i := range exchanges {
 		mustLeaveOut := slices.Contains(unsent, i)
-		if mustLeaveOut && recording.IsGood(e.Statuses[i]) {
+		if mustLeaveOut && a.hasEffectsOf(e, i) {
 			return false // e has the effects of a request that the cell has never sent
 		}
 		mayLeaveOut := mustLeaveOut || slices.Contains(failed, i)
@@ -80,6 +82,14 @@ func (a *Application) allows(e *Expected, exchanges []recording.Exchange) bool {
 	return true
 }
 
+// hasEffectsOf reports whether a request has changed the state of e.
+func (a *Application) hasEffectsOf(e *Expected, request int) bool {
+	if !recording.IsGood(e.Statuses[request]) {
+		return false
+	}
+	return len(a.Effects[request]) > 0 || len(a.Comparer.Changed(a.Before(e, request), e.Steps[request])) > 0
+}
+
 // maxExpected is the number of runs without faults that one cell may need. That covers all combinations of three failed requests.
 // With more, a cell is undecided unless one of these runs has its state.
 const maxExpected = 8
@@ -89,6 +99,9 @@ func (a *Application) Combinations(exchanges []recording.Exchange) (sets [][]int
 	unsent, failed := a.Choices(exchanges)
 	leaveOut := func(requests []int) {
 		set := slices.Sorted(slices.Values(slices.Concat(unsent, requests)))
+		if !slices.ContainsFunc(set, func(i int) bool { return len(a.Effects[i]) > 0 }) {
+			set = nil // the run with all requests has that state
+		}
 		isKnown := slices.ContainsFunc(sets, func(other []int) bool { return slices.Equal(set, other) })
 		if !isKnown && len(sets) < maxExpected {
 			sets = append(sets, set)

@@ -24,6 +24,21 @@ func TestCombinations(t *testing.T) {
 	}
 }
 
+// TestUnsentWithoutEffect has an order, its cancellation, the same cancellation again, and a GET.
+func TestUnsentWithoutEffect(t *testing.T) {
+	good, failed, unsent := recording.Exchange{Sends: 1, Status: 200}, recording.Exchange{Sends: 1}, recording.Exchange{}
+	refused := recording.Exchange{Sends: 1, Status: 409}
+	a := &Application{Effects: [][]string{{"orders"}, {"orders"}, nil, nil}, Whole: &Expected{Statuses: []int{200, 200, 409, 200}}}
+	for want, exchanges := range map[string][]recording.Exchange{
+		"[[0 1 2 3] [1 2 3]] true": {failed, unsent, unsent, unsent},
+		"[[]] true":                {good, good, refused, unsent},
+	} {
+		if got := fmt.Sprint(a.Combinations(exchanges)); got != want {
+			t.Errorf("got %s, want %s", got, want)
+		}
+	}
+}
+
 func TestPlansOfPair(t *testing.T) {
 	adjacent, apart := trial.Pair{First: 1, Second: 2}, trial.Pair{First: 1, Second: 3}
 	swapped := func(p trial.Pair) trial.Pair { p.Order = trial.Swapped; return p }
