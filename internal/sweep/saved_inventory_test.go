@@ -73,7 +73,14 @@ func TestLateOutput(t *testing.T) {
 	repeatsFirst := func(_ *spec.Spec, r *recording.Recording) {
 		r.Outputs[windows] = append(r.Outputs[windows], r.Outputs[windows][0])
 	}
+	losesEarly := updates("windows", "bob", "orders", "2")
+	losesLate := func(_ *spec.Spec, r *recording.Recording) {
+		r.Late.Outputs[windows][5].Headers[2].Value = []byte("2") // the orders in the last window of bob
+	}
 	checkDecisions(t, lastWindow, map[string]decisionCase{
+		"beside a real loss":              {changes: []change{losesEarly}, outcome: cell.WrongValue, breaks: true, says: `orders of "bob, 0" is 2, and 3`},
+		"it is too low itself":            {changes: []change{losesLate}, outcome: cell.Undecided, says: `orders of "bob, 1" is 1, and 2`},
+		"a loss hides no copy":            {changes: []change{repeatsFirst, losesEarly}, outcome: cell.Duplicated, breaks: true},
 		"a longer wait does not bring it": {changes: []change{neverComes}, outcome: cell.Duplicated, breaks: true},
 		"it excuses no copy":              {changes: []change{repeatsFirst}, outcome: cell.Duplicated, breaks: true},
 	})

@@ -7,6 +7,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/compare/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
 )
@@ -76,22 +77,32 @@ func lateExcuses(r *recording.Recording, b *baseline.Baseline) func(compare.Diff
 		return func(compare.Difference) *excuse { return nil }
 	}
 	var late []compare.Difference
+	excuses := map[string]*excuse{} // by sink
 	for _, f := range b.Reference.Compare(r.Late.Outputs) {
-		if b.Reference.IsWithin(f.Sink, r.Outputs, r.Late.Outputs) {
-			late = append(late, f.Differences()...)
+		if b.Reference.HasNoMoreThan(f.Sink, r.Outputs, r.Late.Outputs) {
+			late, excuses[f.Sink] = append(late, f.Differences()...), asLateIn(f.Sink, r, b)
 		}
-	}
-	e := &excuse{
-		outcome: cell.Undecided, why: "a run without faults has that, too, if it waits longer", isLate: true,
-		advice: "the program writes later than the sweep has waited: set --wait " + r.Late.Wait.String() + ", so that each run has those outputs",
 	}
 	return func(d compare.Difference) *excuse {
 		for _, other := range late {
 			isSameOutput := other.Sink == d.Sink && other.Name == d.Name
 			if isSameOutput && other.Kind == d.Kind && other.Got == d.Got {
-				return e
+				return excuses[d.Sink]
 			}
 		}
 		return nil
 	}
+}
+
+// asLateIn returns the excuse for the late outputs of a sink. A wrong amount in one of them proves nothing, because the cell may have ended
+// before the last write to that window.
+func asLateIn(sink string, r *recording.Recording, b *baseline.Baseline) *excuse {
+	e := &excuse{
+		outcome: cell.Undecided, why: "a run without faults has that, too, if it waits longer", isLate: true,
+		advice: "the program writes later than the sweep has waited: set --wait " + r.Late.Wait.String() + ", so that each run has those outputs",
+	}
+	if s, ok := b.Reference.WrongLateAmount(sink, r.Outputs, r.Late.Outputs); ok && !phrase.IsSecretValue(s) {
+		e.why = "a run without faults has those rows, too, if it waits longer; in one of them, " + compare.FieldName(sink, s.Field) + s.Detail
+	}
+	return e
 }
