@@ -26,7 +26,7 @@ func (w Words) Add(r *Record) {
 func eachLettered(r *Record, f func(folded []byte)) {
 	var folded []byte
 	eachField(r, func(_ int, field []byte) {
-		eachWord(field, func(word []byte) {
+		eachName(field, func(word, _ []byte, _ *timeWord) {
 			folded = appendFolded(folded[:0], word)
 			if len(word) > 1 && slices.ContainsFunc(word, func(c byte) bool { return isLetter(c, false) && !isDigit(c) }) {
 				f(folded)

@@ -16,6 +16,8 @@ const (
 	numeric
 	// shared words are the rarest ones of a record that are in other records, too: the id of an order with two events.
 	shared
+	// timed words are times in one input record only. An output may have the time of another record, such as the start of its window.
+	timed
 	tiers
 )
 
@@ -26,6 +28,7 @@ type word struct {
 	latest  int32  // the last one
 	records int32  // how many have it
 	tier    tier
+	isTime  bool // see timeWord
 }
 
 // noWord is the name of an input record that no word tells from the others.
@@ -59,10 +62,14 @@ func NewIndex(input []Input) *Index {
 		}
 		x.events++
 		eachField(&input[i].Record, func(_ int, field []byte) {
-			eachWord(field, func(text []byte) {
-				folded = appendFolded(folded[:0], text)
-				if id, isNewInRecord := x.add(folded, text, int32(i)); isNewInRecord {
+			eachName(field, func(key, text []byte, t *timeWord) {
+				folded = appendFolded(folded[:0], key)
+				id, isNewInRecord := x.add(folded, text, int32(i))
+				if isNewInRecord {
 					all = append(all, id)
+				}
+				if t != nil {
+					x.words[id].isTime, x.words[id].tier = true, t.tier
 				}
 			})
 		})
@@ -77,7 +84,7 @@ func NewIndex(input []Input) *Index {
 	for i, first := range x.firstOf {
 		x.bestWords[i] = x.bestWords[first]
 	}
-	x.common = map[string]bool{}
+	x.common = partsOfTimes(input)
 	for text, id := range x.ids {
 		if x.events > 1 && int(x.words[id].records) == x.events {
 			x.common[text] = true
@@ -87,6 +94,19 @@ func NewIndex(input []Input) *Index {
 		}
 	}
 	return x
+}
+
+// partsOfTimes returns the parts of the first record's dates and times, in lower case. Most records have those, such as Dec and GMT.
+func partsOfTimes(input []Input) map[string]bool {
+	parts := map[string]bool{}
+	if len(input) == 0 {
+		return parts
+	}
+	value := input[0].Value
+	for _, t := range appendTimes(nil, value, isBinary(value)) {
+		eachWord(value[t.start:t.end], func(part []byte) { parts[string(appendFolded(nil, part))] = true })
+	}
+	return parts
 }
 
 // add counts a word of an input record, and reports whether it is new in this record.
@@ -110,13 +130,17 @@ func (x *Index) add(folded, text []byte, input int32) (id int32, isNew bool) {
 func (x *Index) rank(ids []int32) (best int32) {
 	rarest := int32(x.events) // the fewest records that share one of its words
 	for _, id := range ids {
-		if w := &x.words[id]; w.records > 1 && !isNumeric(w.text) {
+		if w := &x.words[id]; w.records > 1 && !w.isTime && !isNumeric(w.text) {
 			rarest = min(rarest, w.records)
 		}
 	}
 	best = noWord
 	for _, id := range ids {
 		switch w := &x.words[id]; {
+		case w.isTime && w.records == 1: // it has its tier from its spelling
+		case w.isTime: // the records of one second are not related
+			w.tier = unused
+			continue
 		case w.records == 1 && isNumeric(w.text):
 			w.tier = numeric
 		case w.records == 1:

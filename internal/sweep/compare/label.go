@@ -3,6 +3,7 @@ package compare
 import (
 	"bytes"
 	"slices"
+	"strings"
 	"unicode/utf8"
 
 	"github.com/fencepostmq/fencepost/internal/lists"
@@ -145,13 +146,18 @@ func (x *Index) TopicOf(s Subject) string {
 	return topic
 }
 
+// hasWord reports whether a field has a word, which may be a date or a time, or a part of one.
 func hasWord(field []byte, word string) (found bool) {
+	if strings.ContainsAny(word, ":/ ") {
+		eachName(field, func(_, text []byte, _ *timeWord) { found = found || bytes.EqualFold(text, []byte(word)) })
+		return found
+	}
 	eachWord(field, func(text []byte) { found = found || bytes.EqualFold(text, []byte(word)) })
 	return found
 }
 
-// HasWord reports whether a word tells some input records from others.
+// HasWord reports whether a word tells some input records from others, and is no time.
 func (x *Index) HasWord(word string) bool {
-	_, ok := x.ids[string(appendFolded(nil, []byte(word)))]
-	return ok
+	id, ok := x.ids[string(appendFolded(nil, []byte(word)))]
+	return ok && !x.words[id].isTime
 }
