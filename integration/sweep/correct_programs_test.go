@@ -101,6 +101,12 @@ var correctPrograms = []struct {
 	{"inventory", tier.Full, "a cancellation that fails is a dead letter, so the stock looks as if its order were booked twice", func(t *testing.T) {
 		sweepWhole(t, "inventory", "--input=orders=../../internal/sweep/testdata/cancellations.jsonl", withTables(t, "inventory.sql"))
 	}},
+	{"confirmations", tier.Full, "it stamps its rows with the clock, and the events that it skips have a time in each second of a minute", func(t *testing.T) {
+		sweepWhole(t, "confirmations", viewsAndPayments(t), withTables(t, "confirmations.sql"))
+	}},
+	{"api-cancels", tier.Full, "its requests cancel an order twice, and the second has an effect only without the first", func(t *testing.T) {
+		sweepWhole(t, "api-cancels", "--requests=../testdata/cancel-twice.http", "--env=PORT={port:web}")
+	}},
 	{"last-window", tier.Full, "a timer writes its last windows, later than the runs without faults wait", func(t *testing.T) {
 		sweepWhole(t, "last-window", bookings(t), withTables(t, "inventory.sql"))
 	}},
