@@ -107,7 +107,8 @@ func TestHeadStart(t *testing.T) {
 			if early.firstNews.Before(early.firstEnd()) {
 				t.Errorf("the sweep speaks of cells %v before its first run has ended", early.firstEnd().Sub(early.firstNews))
 			}
-			isEarly, isSame := early.firstCell.Before(early.firstEnd()), early.untilFirstCell() == usual.untilFirstCell()
+			isEarly := early.firstCell.Before(early.firstEnd())
+			isSame := (early.untilFirstCell() - usual.untilFirstCell()).Abs() < time.Microsecond // see round
 			if isEarly != c.isEarly || isSame == c.isEarly {
 				t.Errorf("%s; without a head start, %s", early, usual)
 			}

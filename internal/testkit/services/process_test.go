@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/program/process"
+	"github.com/fencepostmq/fencepost/internal/testkit/simtest"
 )
 
 // A proc is a process whose threads are goroutines. Only one runs at a time, so the service needs no locks. They take turns when they wait.
@@ -21,6 +22,7 @@ type proc struct {
 	out   io.Writer
 
 	turn   chan struct{} // has a value while a thread runs
+	slot   slot          // of that thread
 	exited chan struct{}
 	onTerm func() // is called in a thread
 	looked sync.Once
@@ -44,41 +46,57 @@ func (p *proc) start(main func()) {
 
 // spawn starts a thread.
 func (p *proc) spawn(run func()) {
+	mine := p.world.turns.take()
 	p.world.threads.Go(func() {
-		p.takeTurn()
+		defer p.world.turns.release(mine)
+		p.takeTurn(mine)
 		run()
 		<-p.turn
 	})
 }
 
-// takeTurn ends the thread if the process is dead, and waits while it is paused.
-func (p *proc) takeTurn() {
+// takeTurn waits for a slot in which the process is not paused. It ends the thread if the process is dead.
+func (p *proc) takeTurn(mine slot) {
+	simtest.Pause(p.world.turns.untilNext(mine))
+	for p.awaitResume() {
+		simtest.Pause(p.world.turns.untilNext(mine))
+	}
 	select {
 	case p.turn <- struct{}{}:
 	case <-p.exited:
 	}
+	if _, isDead := p.ExitCode(); isDead {
+		runtime.Goexit()
+	}
+	p.slot = mine
+}
+
+// awaitResume waits while the process is paused, and reports whether it has been resumed.
+func (p *proc) awaitResume() bool {
 	p.mu.Lock()
 	paused := p.paused
 	p.mu.Unlock()
-	if paused != nil {
-		select {
-		case <-paused:
-		case <-p.exited:
-		}
+	if paused == nil {
+		return false
 	}
-	if _, isDead := p.ExitCode(); isDead {
-		runtime.Goexit()
+	select {
+	case <-paused:
+		return true
+	case <-p.exited:
+		return false
 	}
 }
 
 // block lets the other threads run during a call that waits.
 func (p *proc) block(wait func()) {
+	mine := p.slot
 	<-p.turn
 	wait()
-	p.takeTurn()
+	p.takeTurn(mine)
 }
 
 func (p *proc) sleep(d time.Duration) {
+	d = p.world.turns.lengthOf(d, p.slot)
 	p.block(func() {
 		select {
 		case <-time.After(d):

@@ -204,7 +204,7 @@ func (s *service) handle(records []*kgo.Record) {
 			s.awaitWorkers(poolSize - 1)
 			s.workers++
 			s.spawned++
-			stagger := time.Duration(s.spawned) * time.Microsecond // workers that are due at the same instant would run in any order
+			stagger := time.Duration(s.spawned) * time.Microsecond // workers begin in the order of their records
 			s.spawn(func() {
 				s.sleep(stagger)
 				s.work(r)

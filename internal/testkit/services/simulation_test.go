@@ -22,8 +22,8 @@ var (
 	runsOfSeed = flag.Int("runs", 1, "sweep each seed so often, to find the results that vary")
 )
 
-// replays is how often a seed is swept again after a difference. Goroutines that are due at the same instant run in any order,
-// and a rare order may not have its mark yet. So a difference counts if no run has the saved value.
+// replays is how often a seed is swept again after a difference. The seed orders the threads of a model, but not the goroutines of the
+// sweep and the broker. For example, a kill may come just before or after a look of the sweep. So a difference counts if no run has the saved value.
 const replays = 7
 
 // A simulation is a model with its seeds.

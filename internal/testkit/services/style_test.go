@@ -21,6 +21,8 @@ type style struct {
 	Audit    bool // a failure adds a row with a level and the order's id to a table
 	Metrics  metrics
 	Attempts bool // rows and records count the attempts to write them
+
+	Ties uint64 // chooses the order of simultaneous events, see turns. That may change a result, as it does on a real machine
 }
 
 // metrics is what a failure adds to a topic of metrics. Without it, there is no such topic.
@@ -43,6 +45,7 @@ func styleOf(seed uint64) style {
 	return style{
 		Names: 1 + r.Uint64N(1e6), Nonsense: seed/2%2 == 1, Least: int(math.Pow(maxAmount/2, r.Float64())),
 		Audit: r.IntN(3) == 0, Metrics: simtest.OneOf(r, "", "", "", "", "", countsFailure, namesFailure), Attempts: r.IntN(3) == 0,
+		Ties: r.Uint64N(1e6),
 	}
 }
 

@@ -47,6 +47,7 @@ type world struct {
 	peers   []netip.AddrPort // the other servers that each process seems to be connected to
 
 	threads sync.WaitGroup
+	turns   *turns
 	closing sync.Once
 	onClose func()  // may be nil
 	ledger  *ledger // is set by Close
@@ -94,7 +95,10 @@ func newWorld(d *design, l stage.Launch) (*world, error) {
 		}
 		return all
 	}
-	return &world{Broker: b, style: d.style, design: d, name: l.Run, store: &store{design: d}}, nil
+	w := &world{Broker: b, style: d.style, design: d, name: l.Run, store: &store{design: d}, turns: newTurns(d.Ties)}
+	own := server.Of(b).Client
+	own.Backend = sweepBackend{own.Backend, w.turns}
+	return w, nil
 }
 
 // Start starts the service.

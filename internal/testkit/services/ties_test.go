@@ -1,0 +1,28 @@
+package services
+
+import (
+	"testing"
+
+	"github.com/fencepostmq/fencepost/internal/cell"
+)
+
+// orders is how many orders of simultaneous events a test tries.
+const orders = 6
+
+// After a pause, the Fetch and the heartbeat are due together. The service repeats work only if the Fetch comes first.
+func TestTiesAtResume(t *testing.T) {
+	seen := map[cell.Outcome]bool{}
+	for ties := range uint64(orders) {
+		outcome := func() cell.Outcome {
+			return sweepDesign(t, plain(design{style: style{Ties: ties}, Records: 6, Startup: 2 * heartbeatInterval, AtLeastOnce: true}), only("fetch/after/pause")).Cells[0].Outcome
+		}
+		first, second := outcome(), outcome()
+		if first != second {
+			t.Errorf("order %d is %s in one sweep, and %s in the next", ties, first, second)
+		}
+		seen[first] = true
+	}
+	if !seen[cell.Duplicated] || !seen[cell.ExactlyOnce] {
+		t.Errorf("want both outcomes, got %v", seen)
+	}
+}
