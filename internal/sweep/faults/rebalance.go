@@ -4,6 +4,7 @@ import (
 	"cmp"
 
 	"github.com/fencepostmq/fencepost/internal/cell"
+	"github.com/fencepostmq/fencepost/internal/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge/cause"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trace"
@@ -84,16 +85,18 @@ func rebalance(p *play.Player, records int) {
 		return
 	}
 	v := s.Snapshot()
-	for _, group := range s.Kafka.Rebalance() {
+	groups := s.Kafka.Rebalance()
+	for _, group := range groups {
 		p.Reach()
 		p.Note(trace.Disturbed, "group %s rebalances", group)
 	}
 	hold.Release()
-	// Wait until the program has joined again, and is idle.
-	joins := func(v *stage.Snapshot) int {
-		return v.Requests[kmsg.SyncGroup].Handled + v.Requests[kmsg.OffsetFetch].Handled
-	}
-	p.AwaitFor(p.Base.Pace.StallTime(t, v.Ready), func(now *stage.Snapshot) bool { return joins(now) > joins(v) && now.Idle >= t.Wave })
+	// Wait until each group has joined again, and the program is idle. The held heartbeat may be that of a group that only counts
+	// records, and then the group that does the work learns of the rebalance seconds later.
+	p.AwaitFor(p.Base.Pace.StallTime(t, v.Ready), func(now *stage.Snapshot) bool {
+		hasJoined := func(group string) bool { return now.Joins[group] > v.Joins[group] }
+		return lists.Every(groups, hasJoined) && now.Idle >= t.Wave
+	})
 }
 
 const classicHeartbeat = "heartbeat"

@@ -26,3 +26,13 @@ func TestTiesAtResume(t *testing.T) {
 		t.Errorf("want both outcomes, got %v", seen)
 	}
 }
+
+// The sweep holds only one heartbeat. If that is the one of the metrics, the group that does the work learns of the rebalance seconds later.
+func TestRebalanceOfTwoGroups(t *testing.T) {
+	for ties := range uint64(orders) {
+		s := sweepDesign(t, plain(design{style: style{Ties: ties}, Commits: oneShort, Counts: true, AtLeastOnce: true}), only("fetch/after/rebalance"))
+		if s.Cells[0].Outcome != cell.Duplicated {
+			t.Errorf("want the last record before the rebalance twice:\n%s", s)
+		}
+	}
+}

@@ -72,6 +72,7 @@ func (t *Trace) askedLocked(req *kmsg.OffsetFetchRequest) {
 		asked[req.Groups[i].Group] = &req.Groups[i]
 	}
 	for group, topics := range asked {
+		t.countJoinLocked(group)
 		for tp := range wire.Partitions(topics) {
 			if _, isKnown := t.state.Inputs[Partition(tp)].Groups[group]; !isKnown && t.state.Groups[group] {
 				t.setOffsetLocked(reader{group, Partition(tp)}, 0)

@@ -22,8 +22,10 @@ func (t *Trace) membershipLocked(x *exchange) Event {
 		req := x.req.Body.(*kmsg.JoinGroupRequest)
 		t.addMemberLocked(x, req.Group, resp.MemberID, req.InstanceID != nil)
 	case *kmsg.SyncGroupResponse:
+		group := x.req.Body.(*kmsg.SyncGroupRequest).Group
+		t.countJoinLocked(group)
 		if t.state.Active = time.Now(); resp.ErrorCode == 0 {
-			return Event{Kind: Joined, Text: "joins group " + x.req.Body.(*kmsg.SyncGroupRequest).Group}
+			return Event{Kind: Joined, Text: "joins group " + group}
 		}
 	case *kmsg.ShareGroupHeartbeatResponse:
 		return t.shareHeartbeatLocked(x, x.req.Body.(*kmsg.ShareGroupHeartbeatRequest), resp)
@@ -81,6 +83,8 @@ func (t *Trace) shareHeartbeatLocked(x *exchange, req *kmsg.ShareGroupHeartbeatR
 	t.state.Active = time.Now()
 	return Event{Kind: Joined, Text: "joins share group " + req.GroupID}
 }
+
+func (t *Trace) countJoinLocked(group string) { put(t.state.Joins, group, t.state.Joins[group]+1) }
 
 func (t *Trace) addMemberLocked(x *exchange, group, id string, static bool) {
 	put(t.state.Groups, group, true)

@@ -23,6 +23,8 @@ type State struct {
 	Unknown    map[string]bool     // topics that did not exist when it last asked for them
 	HadUnknown bool                `json:",omitempty"` // Unknown has had a topic, which may exist by now
 	Created    map[string]int      `json:"-"`          // the number of partitions with which it has tried to create a topic
+	// Joins counts the SyncGroup and OffsetFetch requests of each group. A member sends one of them when it gets partitions.
+	Joins map[string]int `json:"-"`
 	// Transactions has the transactional ids that the program has used.
 	Transactions map[string]Transaction
 
@@ -211,7 +213,7 @@ func (s *State) IsShareConsumer() bool { return s.Requests[kmsg.ShareFetch].Arri
 func (s *State) clone() State {
 	c := *s
 	c.Topics, c.Inputs = maps.Clone(s.Topics), maps.Clone(s.Inputs)
-	c.Created = maps.Clone(s.Created)
+	c.Created, c.Joins = maps.Clone(s.Created), maps.Clone(s.Joins)
 	c.Groups, c.Unknown, c.Transactions = maps.Clone(s.Groups), maps.Clone(s.Unknown), maps.Clone(s.Transactions)
 	c.Written, c.Lives = maps.Clone(s.Written), slices.Clone(s.Lives)
 	for i := range c.Lives {

@@ -60,7 +60,7 @@ func (t *Trace) Reset() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.state = State{
-		Topics: map[string]Topic{}, Inputs: map[Partition]Input{}, Groups: map[string]bool{},
+		Topics: map[string]Topic{}, Inputs: map[Partition]Input{}, Groups: map[string]bool{}, Joins: map[string]int{},
 		Written: map[Partition]int64{}, Unknown: map[string]bool{}, Transactions: map[string]Transaction{}, Lives: t.state.Lives,
 	}
 	for i, l := range t.state.Lives {
