@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"sync"
+	"sync/atomic"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
@@ -24,6 +25,8 @@ type calibrator struct {
 	checksJars bool                       // see withCommand
 	recorded   func(*recording.Recording) // may be nil
 	notice     func(string)
+	// uncommitted gets the run for play.Setting.Uncommitted. All calibrators of a session share it.
+	uncommitted *atomic.Pointer[recording.Recording]
 	// newHeadStart is nil if nothing may begin early. Then so is head.
 	newHeadStart func() *headStart
 	head         *headStart
@@ -118,7 +121,7 @@ func (c calibrator) play(ctx context.Context, script *play.Script, t trial.Trial
 			err = commandError{err}
 		}
 	}()
-	t.Purpose = trial.Learn
+	t.Purpose, c.at.Uncommitted = trial.Learn, c.uncommitted.Load()
 	r, err := c.playRun(ctx, runner.Run{At: c.at, Script: script, Trial: t})
 	switch {
 	case ctx.Err() != nil:
@@ -127,6 +130,9 @@ func (c calibrator) play(ctx context.Context, script *play.Script, t trial.Trial
 		return r, err
 	}
 	c.record(r)
+	if baseline.HasWaitedInVain(r, c.at.Spec.Timers) {
+		c.uncommitted.Store(r)
+	}
 	if c.at.Baseline.Program == spec.Ends {
 		return r, nil
 	}

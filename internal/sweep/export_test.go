@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"sync/atomic"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
@@ -19,7 +20,7 @@ func (o *Options) KeepSnapshots() { o.keepsSnapshots, o.Experimented = true, o.R
 
 // Calibrate learns a baseline as a sweep does, from the runs without faults that a sweep with --parallel 1 has played, in their order.
 func Calibrate(s *spec.Spec, runs []*recording.Recording) (*baseline.Baseline, error) {
-	c := calibrator{at: play.Setting{Spec: s}, serially: true, notice: func(string) {}}
+	c := calibrator{at: play.Setting{Spec: s}, serially: true, notice: func(string) {}, uncommitted: new(atomic.Pointer[recording.Recording])}
 	c.playRun = func(_ context.Context, run runner.Run) (*recording.Recording, error) {
 		if len(runs) == 0 {
 			return &recording.Recording{Survey: &recording.Survey{}}, errors.New("a run without faults is not saved; -record saves it")

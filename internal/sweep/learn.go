@@ -104,7 +104,7 @@ func (s *session) calibrate(ctx context.Context) (*baseline.Baseline, error) {
 func (s *session) calibrateWith(ctx context.Context, spec *spec.Spec) (*baseline.Baseline, error) {
 	c := calibrator{at: s.setting(spec, nil), serially: s.options.fixedParallel(spec) == 1, notice: s.notice, recorded: s.options.Recorded}
 	c.playRun, c.at.KeepsSnapshots = s.runner.Play, s.options.keepsSnapshots
-	c.checksJars = s.checksJars
+	c.checksJars, c.uncommitted = s.checksJars, &s.uncommitted
 	if s.beginsEarly && !c.serially {
 		c.newHeadStart = s.newHeadStart
 	}

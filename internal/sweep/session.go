@@ -6,8 +6,10 @@ import (
 	"errors"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 	"github.com/fencepostmq/fencepost/internal/sweep/play/runner"
@@ -21,6 +23,8 @@ type session struct {
 	tuning  *stage.Tuning // nil in a single run
 	hold    hold
 	feeding feeding
+
+	uncommitted atomic.Pointer[recording.Recording] // see play.Setting
 
 	ctx         context.Context // ends at a fatal error, too
 	runner      *runner.Runner

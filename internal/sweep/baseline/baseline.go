@@ -71,6 +71,7 @@ type Baseline struct {
 	Tail          map[int]bool // the records that may wait for a full batch at the end of the run that Survey is from
 
 	CommitsOneShort bool // it commits the offset of its last record instead of the next one
+	NeverCommits    bool // neither run has a commit
 
 	First         *recording.Recording // the run in which the pace of an application was learned
 	Usual         *story.Run           // the acts of the run that Survey is from, or nil
@@ -110,6 +111,7 @@ func Calibrate(s *spec.Spec, program spec.ProgramKind, a, b *recording.Recording
 	base.UsualLog.Add(a.Log, b.Log)
 	base.UnknownTopicLine = loggedUnknownTopic(a, b)
 	base.CommitsOneShort = endsOneShort(a) && endsOneShort(b)
+	base.NeverCommits = len(a.Trace.Commits)+len(b.Trace.Commits) == 0
 	base.findOtherKeys(a, b)
 	base.groups, base.Profile.HasSilentGroup = commonGroups(a, b)
 	if a == b {

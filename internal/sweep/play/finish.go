@@ -104,6 +104,7 @@ func (f *finisher) situation(v *stage.Snapshot) pace.Situation {
 	s.Unassigned, s.MayFlush, s.Stalled = assignments(v) < p.dueAssignments, f.flushed != v.Fired, p.Rec.Stalled
 	s.FirstPass = s.SinceCommit < patience && !v.HasReadAgain()
 	s.MayKill = p.Trial.MayKill && !p.Rec.Killed
+	s.NeverCommits = p.isLikeUncommitted(v)
 	if f.lookedAt.After(v.Active) {
 		s.Outputs = f.outputs
 	}
@@ -115,6 +116,14 @@ func (f *finisher) situation(v *stage.Snapshot) pace.Situation {
 		}
 	}
 	return s
+}
+
+// isLikeUncommitted reports whether the run has no commit either, and as many outputs as Setting.Uncommitted at its last look.
+func (p *Player) isLikeUncommitted(v *stage.Snapshot) bool {
+	if p.at.Uncommitted == nil || len(v.Commits) > 0 {
+		return false
+	}
+	return baseline.CountOutputs(p.Rec.Outputs) >= baseline.CountOutputs(p.at.Uncommitted.Outputs)
 }
 
 // lastFailure returns how long ago a call or a write of the running process has failed, and reports whether one has.

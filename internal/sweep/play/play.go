@@ -56,6 +56,8 @@ type Setting struct {
 	NoInput func(hint string)
 	// AwaitHold returns when a run may start, after a warning about real data. It is nil if the sweep never waits for the user.
 	AwaitHold func(context.Context)
+	// Uncommitted is an earlier run without faults that has waited in vain, see baseline.HasWaitedInVain. It may be nil.
+	Uncommitted *recording.Recording
 	// KeepsSnapshots puts the outputs at each snapshot into the recording, so that a test can save them. That takes much memory.
 	KeepsSnapshots bool
 	// KeepsCommand starts the user's jar, also if Tuning has extracted it.

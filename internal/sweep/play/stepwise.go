@@ -112,8 +112,10 @@ func (s *stepper) feed(n int, isEnough func(compare.Run) bool) (compare.Run, *st
 	var looked time.Time
 	var silence time.Duration // the longest in which the outputs were not enough
 	wasCommitted := false     // at such a look
+	work := s.watchWork()
 	v := s.Await(func(v *stage.Snapshot) bool {
-		if !s.Has(pace.Handled, v) || time.Since(looked) < s.Spec.Timers.Wave {
+		isHandled := s.Has(pace.Handled, v) || s.isDoneWithoutCommit(v, work)
+		if !isHandled || time.Since(looked) < s.Spec.Timers.Wave {
 			return false
 		}
 		looked = time.Now()
@@ -133,6 +135,22 @@ func (s *stepper) feed(n int, isEnough func(compare.Run) bool) (compare.Run, *st
 	survey.Alone[n-1] = s.actsSince(earlier)
 	s.writesLate = s.writesLate || s.Base.WritesLateIn(survey.Alone[n-1], s.Rec.Name)
 	return s.lookNow(), v
+}
+
+// isDoneWithoutCommit reports whether a program that never commits has made its usual calls and writes for the records so far,
+// and is silent for longer than ever without faults. That takes the place of the commit, for which each record would wait a second.
+func (s *stepper) isDoneWithoutCommit(v *stage.Snapshot, work workWatch) bool {
+	if !s.Base.NeverCommits {
+		return false
+	}
+	if s.writesLate {
+		return false // for example, a relay marks the row a moment later
+	}
+	if !v.Fetched || v.Idle < s.Base.Pace.Patience(s.Spec.Timers.Wave) {
+		return false // a write without a word of the record may follow, such as that of a total
+	}
+	hasWorked, _ := work(v)
+	return hasWorked
 }
 
 // actsSince returns the acts of the input after the first ones.

@@ -83,6 +83,7 @@ type Situation struct {
 	Reached                            bool  // the fault has happened
 	Recovers                           bool  // a process computes, has still to open a stream again, or may still retry in a run with a shorter input
 	Unassigned                         bool  // a second instance has ended, and the first has got no assignment since
+	NeverCommits                       bool  // an earlier run without faults has waited for a commit in vain, and this one has come as far
 
 	Idle, Quiet time.Duration // see stage.Snapshot
 	SinceActive time.Duration // as Idle, but also while a request waits
@@ -270,6 +271,8 @@ func nextAlone(s Situation, t Timers) Step {
 		done = s.Quiet >= t.Lost
 	case !s.HasInput:
 		done = s.Quiet >= t.Flush && s.Outputs != None
+	case s.HasGroup && s.NeverCommits:
+		done = s.Quiet >= t.Lost
 	case s.Outputs == Whole: // wait for the commit of a group, because cells need to know how long it takes
 		done = isCommitted || !s.HasGroup || s.OneShort && !s.Awaited && s.Quiet >= t.Lost
 	case !s.HasGroup && s.Outputs == Some: // there may never be a commit
