@@ -40,6 +40,7 @@ func (p *progress) show(step sweep.Progress) {
 		p.waited = time.Now()
 		p.line("still waiting: " + text.Printable(step.Waiting))
 	case step.Cell == nil && step.Planned == 0:
+		p.broken = 0 // a sweep that begins again forgets its cells
 		p.line("running without faults")
 	case step.Cell == nil:
 		p.line(fmt.Sprintf("running %s, %d at a time", text.Plural(step.Planned, "cell"), step.Parallel) + timeLeft(step))

@@ -63,7 +63,7 @@ func (s *session) orderUntilAgreement(ctx context.Context, err error) (b *baseli
 	in, choice := s.spec.Input, s.feeding
 	if choice.order == nil && len(in.Files) > 1 {
 		s.notice(againInOrder)
-		choice.order = &spec.Order{FirstHit: in.FirstIn(in.Topics[len(in.Topics)-1])}
+		choice.order = fileByFile(in)
 		disagreement := err
 		b, err = s.calibrateInOrder(ctx, choice.order)
 		if _, hasNoEffect := errors.AsType[baseline.NoEffectError](err); hasNoEffect {
@@ -73,17 +73,30 @@ func (s *session) orderUntilAgreement(ctx context.Context, err error) (b *baseli
 	}
 	if e, ok := errors.AsType[baseline.DisagreementError](err); ok && e.SplitsGroups {
 		s.notice(againGrouped)
-		grouped := spec.Order{}
-		if choice.order != nil {
-			grouped = *choice.order
-		}
-		grouped.GroupsByID, choice.order = true, &grouped
+		choice.order = groupedByID(in, choice.order)
 		b, err = s.calibrateInOrder(ctx, choice.order)
 	}
 	if err == nil {
 		s.feeding = choice
 	}
 	return b, err
+}
+
+// fileByFile returns the order for a program whose runs without faults disagree if its files are fed side by side.
+func fileByFile(in *spec.Input) *spec.Order {
+	return &spec.Order{FirstHit: in.FirstIn(in.Topics[len(in.Topics)-1])}
+}
+
+// groupedByID returns an order that also keeps related records in one partition. order is nil for side by side.
+func groupedByID(in *spec.Input, order *spec.Order) *spec.Order {
+	var grouped spec.Order
+	if order != nil {
+		grouped = *order
+	} else if len(in.Files) > 1 {
+		grouped = *fileByFile(in)
+	}
+	grouped.GroupsByID = true
+	return &grouped
 }
 
 // orderIfBetter returns the baseline with the files in order if that compares more than sideBySide.

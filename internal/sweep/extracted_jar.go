@@ -1,7 +1,6 @@
 package sweep
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"maps"
@@ -30,19 +29,6 @@ const extractionDiffers = "a run with the extracted Spring Boot jar has failed o
 
 // errOnlyExtractedBreaks ends a sweep that has to begin again with the user's command.
 var errOnlyExtractedBreaks = errors.New("a cell breaks only with the extracted jar")
-
-// againIfJarsDiffer sweeps, and does so again with the user's command after errOnlyExtractedBreaks.
-func (s *session) againIfJarsDiffer(r *result.Result, sweep func() error) error {
-	empty := *r
-	if err := sweep(); !errors.Is(err, errOnlyExtractedBreaks) {
-		return err
-	}
-	s.notice(extractionDiffers)
-	s.runner.AwaitIdle()
-	s.runner.SetLimit(cmp.Or(s.options.fixedParallel(s.spec), learningRuns))
-	s.keepsJars, *r = true, empty
-	return sweep()
-}
 
 // keepCommandAtError lets the first trial with a permanent error start the user's jar, because no run without faults comes to the code
 // that handles it. For example, a dead letter from CompletableFuture.runAsync fails only there, because that thread cannot load nested jars.

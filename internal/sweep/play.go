@@ -41,9 +41,12 @@ func (s *session) list(b *baseline.Baseline, trials []trial.Trial, began time.Ti
 	r.EstimatedSeconds = (time.Since(began) + f.estimate).Round(time.Second).Seconds()
 }
 
-// play is playCells, and returns errOnlyExtractedBreaks if the results do not hold for the user's command.
+// play is playCells, and also returns errOnlyExtractedBreaks if the results do not hold for the user's command.
 func (s *session) play(b *baseline.Baseline, trials []trial.Trial, earlier *result.Result, r *result.Result) ([]trial.Trial, error) {
-	trials = s.playCells(b, trials, earlier, r)
+	trials, err := s.playCells(b, trials, earlier, r)
+	if err != nil {
+		return nil, err
+	}
 	if s.breaksOnlyExtracted(b, trials, earlier, r.Cells) {
 		return nil, errOnlyExtractedBreaks
 	}
@@ -51,7 +54,8 @@ func (s *session) play(b *baseline.Baseline, trials []trial.Trial, earlier *resu
 }
 
 // playCells runs the trials, and those that they call for. It adds their results in their order, and returns them all.
-func (s *session) playCells(b *baseline.Baseline, trials []trial.Trial, earlier *result.Result, r *result.Result) []trial.Trial {
+// Its only error is errSplitHarms.
+func (s *session) playCells(b *baseline.Baseline, trials []trial.Trial, earlier *result.Result, r *result.Result) ([]trial.Trial, error) {
 	o := &s.options
 	parallel, gap, forecast := s.prepareCells(b, len(trials))
 	r.Planned, r.Parallel = len(trials), min(parallel, len(trials)*max(1, o.Repeat))
@@ -79,6 +83,7 @@ func (s *session) playCells(b *baseline.Baseline, trials []trial.Trial, earlier 
 			return runner.Go(func() (*baseline.Baseline, error) { return s.calibrateInOrder(cells.ctx, b.OrderWithSameCells()) })
 		})
 	}
+	cells.splitHarm = cells.holdingBackOnce()
 	results := cells.run(slices.Concat(trials, o.replayFor(b, trials)))
 	results, replays := results[:len(trials)], results[len(trials):]
 	due := o.followUps(b, results)
@@ -99,8 +104,11 @@ func (s *session) playCells(b *baseline.Baseline, trials []trial.Trial, earlier 
 	if earlier != nil && !cells.isStopped() && o.Repeat <= 1 {
 		s.runAgain(cells, result.ToRunAgain(earlier, r.Cells, o.cellNames(b)), trials, r)
 	}
+	if cells.mustRegroup {
+		return nil, errSplitHarms
+	}
 	r.FailedFast = s.ctx.Err() == nil && len(r.NotRun) > 0
-	return trials
+	return trials, nil
 }
 
 func (o *Options) excuses(earlier *result.Result) result.Excuses {

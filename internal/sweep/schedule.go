@@ -10,6 +10,7 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline/plan"
+	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/faults"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
@@ -35,6 +36,9 @@ type scheduler struct {
 	done     func(*result.CellResult)   // is called one at a time; may be nil
 	// inOrder learns, once, what the program does with each input file whole before the next. It is nil unless the files are fed side by side.
 	inOrder func() *runner.Task[*baseline.Baseline]
+	// splitHarm is from holdingBackOnce. It may be nil.
+	splitHarm   func() []compare.Finding
+	mustRegroup bool // it has stopped, because that harm explains a cell
 
 	running         sync.WaitGroup
 	controls        *controls
@@ -55,7 +59,7 @@ func (s *session) newScheduler(ctx context.Context, b *baseline.Baseline, parall
 	}
 }
 
-// isStopped reports whether the cells have ended early: by an interruption, a fatal error, or to fail fast.
+// isStopped reports whether the cells have ended early: by an interruption, a fatal error, to fail fast, or to begin again.
 func (s *scheduler) isStopped() bool { return s.ctx.Err() != nil }
 
 // run returns the result of each trial, or nil for one that has not ended.
@@ -66,10 +70,16 @@ func (s *scheduler) run(trials []trial.Trial) []*result.CellResult {
 		s.running.Go(func() {
 			defer done()
 			r := s.runCell(s.ctx, trials[i])
+			mustRegroup := s.splitHarm != nil && isDueToSplit(&r, s.splitHarm)
 			s.mu.Lock()
 			defer s.mu.Unlock()
 			if s.isStopped() {
 				return // the program was killed
+			}
+			if mustRegroup {
+				s.mustRegroup = true
+				s.stop()
+				return
 			}
 			if failsFast := s.addLocked(&results[i], r); failsFast {
 				s.stop()

@@ -9,6 +9,7 @@ package sweep
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -148,7 +149,27 @@ func run(ctx context.Context, o Options, r *result.Result) (err error) {
 	defer s.reportRealData(r)
 	defer func() { err = cmp.Or(s.endRuns(ctx), err) }()
 
-	return s.againIfJarsDiffer(r, func() error { return s.sweep(began, earlier, &topics, r) })
+	return s.sweepUntilValid(r, func() error { return s.sweep(began, earlier, &topics, r) })
+}
+
+// sweepUntilValid sweeps, and begins again if a cell has broken because of a choice of the sweep. Each choice is changed only once.
+func (s *session) sweepUntilValid(r *result.Result, sweep func() error) error {
+	empty := *r
+	for {
+		switch err := sweep(); {
+		case errors.Is(err, errOnlyExtractedBreaks):
+			s.notice(extractionDiffers)
+			s.keepsJars = true
+		case errors.Is(err, errSplitHarms):
+			s.notice(splitHarms)
+			s.feeding.order = groupedByID(s.spec.Input, s.feeding.order)
+		default:
+			return err
+		}
+		s.runner.AwaitIdle()
+		s.runner.SetLimit(cmp.Or(s.options.fixedParallel(s.spec), learningRuns))
+		*r = empty
+	}
 }
 
 // sweep takes the steps: learn, plan, play, explain and conclude.

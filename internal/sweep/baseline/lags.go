@@ -14,6 +14,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/compare/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
+	"github.com/fencepostmq/fencepost/internal/text"
 )
 
 // This file finds the input records that a related one can overtake, because Kafka keeps no order between their partitions.
@@ -71,6 +72,29 @@ func (b *Baseline) partitionLag(r *recording.Recording) []trial.InputLag {
 		}
 	}
 	return nil
+}
+
+// SplitLags returns a lag for each partition with a keyless record that a related one can overtake, because the sweep has put that into another
+// partition. One lag is not enough: it overtakes the order of a payment only if the order is in its partition.
+func (b *Baseline) SplitLags() (lags []trial.InputLag) {
+	in := b.Spec.Input
+	type group struct{ first, end int } // a file that waits for the one before overtakes none of its records
+	earlier := map[group][]int32{}
+	for record, first := range in.Groups() {
+		g, own := group{first, in.EndOfFile(record)}, b.UsualFed[record].Partition.Partition
+		topic := in.Index.Input(record).Topic
+		for _, partition := range earlier[g] {
+			isKnown := slices.ContainsFunc(lags, func(l trial.InputLag) bool { return l.Topic == topic && l.Partition == partition })
+			if partition != own && !isKnown {
+				lags = append(lags, trial.InputLag{Topic: topic, Partition: partition})
+			}
+		}
+		earlier[g] = text.AppendNew(earlier[g], own)
+		if len(lags) >= trial.MaxOwnCells {
+			break
+		}
+	}
+	return lags
 }
 
 // relatingIDs returns the ids that each record shares with others. A word such as "ada" counts only if the order is known to matter.

@@ -29,6 +29,18 @@ var lagFault = &Fault{
 	},
 }
 
+// HoldingBack returns the run in which a partition comes last within each input file. It is no cell of the sweep, see baseline.SplitLags.
+func HoldingBack(lag *trial.InputLag) (*play.Script, trial.Trial) {
+	script := &play.Script{Aim: lagFault.Aim, Play: func(p *play.Player) {
+		p.Begin()
+		p.FeedFilesWithLag(lag)
+		p.Finish()
+	}}
+	t := lagCell(lag.Position())
+	t.Purpose = trial.Control
+	return script, t
+}
+
 func lagCell(position string) trial.Trial {
 	return trial.Trial{Cell: cell.New("input", cell.Before, cell.Lag, position, "")}
 }

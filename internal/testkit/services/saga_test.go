@@ -18,10 +18,20 @@ import (
 type saga struct {
 	Chains       int  // the number of records in each topic
 	AsksForOrder bool // the user gives --in-order
+
+	// No seed chooses these.
+	IsLucky   bool   // no record comes too early in the runs without faults
+	OnlyReply string // the id of the only record that needs the one before
 }
 
 // lacksEarlier reports whether an order needs one that has not had its effect. A write whose response is lost has had it.
 func (w *world) lacksEarlier(o order) bool {
+	if w.design.IsLucky && !w.hasFault {
+		return false
+	}
+	if only := w.design.OnlyReply; only != "" && only != o.ID {
+		return false
+	}
 	if _, isWritten := w.written.Load(o.Ref); isWritten || o.Ref == "" {
 		return false
 	}

@@ -39,6 +39,8 @@ type world struct {
 	serial uint64 // of the run in its sweep
 	store  *store
 
+	hasFault bool
+
 	customersRead atomic.Int64 // by any process
 	done          sync.Map     // the numbers of the orders that a process has finished
 	written       sync.Map     // the ids of the orders whose write has succeeded
@@ -95,7 +97,7 @@ func newWorld(d *design, l stage.Launch) (*world, error) {
 		}
 		return all
 	}
-	w := &world{Broker: b, style: d.style, design: d, name: l.Run, store: &store{design: d}, turns: newTurns(d.Ties)}
+	w := &world{Broker: b, style: d.style, design: d, name: l.Run, store: &store{design: d}, turns: newTurns(d.Ties), hasFault: l.Cell.Fault != ""}
 	own := server.Of(b).Client
 	own.Backend = sweepBackend{own.Backend, w.turns}
 	return w, nil
