@@ -125,6 +125,12 @@ var correctPrograms = []struct {
 	{"patient-join", tier.Full, "after a restart it waits five minutes for a topic that has no records left", func(t *testing.T) {
 		sweepWhole(t, "patient-join", append(patientJoinFlags(t), "--timeout=30s")...)
 	}},
+	{"lucky-view", tier.Full, "it needs each order before its payment, the input has no keys, and the runs without faults agree by chance", func(t *testing.T) {
+		sweepWhole(t, "lucky-view", append(keylessEvents(t), withTables(t, "related.sql"))...)
+	}},
+	{"steps", tier.Full, "it is in a group but never commits, reads several files in order, and polls a table", func(t *testing.T) {
+		sweepWhole(t, "steps", append(ordersAndPayments(t), "--in-order", withTables(t, "related.sql"))...)
+	}},
 }
 
 func TestCorrectPrograms(t *testing.T) {

@@ -28,6 +28,16 @@ func ordersAndPayments(t *testing.T) []string {
 	return []string{inputOf(t, "orders", relatedLines(t, "orders")), inputOf(t, "payments", relatedLines(t, "payments"))}
 }
 
+// keylessEvents returns the flags for a topic with two partitions, and one file without keys in which each payment follows its order.
+func keylessEvents(t *testing.T) []string {
+	var events []string
+	orders, payments := relatedLines(t, "orders"), relatedLines(t, "payments")
+	for i := range 6 {
+		events = append(events, orders[i], payments[i])
+	}
+	return []string{"--env=TOPICS=events", "--topic=events:2", inputOf(t, "events", events)}
+}
+
 // sweepRelated sweeps a design of ../service/related.go.
 func sweepRelated(t *testing.T, design, bug string, flags ...string) result.Result {
 	t.Helper()
@@ -84,13 +94,8 @@ func TestRelatedSkippedCancellation(t *testing.T) {
 func TestRelatedWithoutKeys(t *testing.T) {
 	tier.Need(t, tier.Full)
 	t.Parallel()
-	var events []string
-	orders, payments := relatedLines(t, "orders"), relatedLines(t, "payments")
-	for i := range 6 {
-		events = append(events, orders[i], payments[i])
-	}
 	const kill = "offset_commit/after/kill/first"
-	r := sweepRelated(t, "order-view", "drops-early-payment", "--env=TOPICS=events", "--topic=events:2", inputOf(t, "events", events), "--only="+kill+"@1")
+	r := sweepRelated(t, "order-view", "drops-early-payment", append(keylessEvents(t), "--only="+kill+"@1")...)
 	wantCell(t, r, kill, cell.ExactlyOnce)
 	if !r.Passed() || !r.GroupedByID {
 		t.Errorf("passed is %v, and grouped by id is %v; want both", r.Passed(), r.GroupedByID)
