@@ -178,6 +178,9 @@ func DependsOnOrder(p Problem) bool {
 	if !p.IsBug() || p.Mistake == cause.BeginsLate {
 		return false
 	}
+	if p.Outcome == cell.Stalled && p.IsWrong {
+		return true // for example, in the cell gaps, the program seems to stop at a refund that has overtaken its request
+	}
 	mayBeEmptyJoin := p.Outcome == cell.WrongValue && p.Direction == "" && p.Mistake == ""
 	lacksAmount := p.Outcome == cell.WrongValue && p.harm() == cell.Lost
 	return lacksAmount || p.Outcome == cell.Lost || p.Outcome == cell.Unexpected || mayBeEmptyJoin
