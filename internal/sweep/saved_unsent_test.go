@@ -10,7 +10,7 @@ import (
 )
 
 // cancelsTwice is killed at an order, so that neither cancellation is sent, and at the first cancellation.
-var cancelsTwice = recordedSweep{design: "api-cancels", requests: "cancel-twice.http", only: list{"produce/after/kill"}}
+var cancelsTwice = recordedSweep{design: "api-cancels", as: "api-cancels-twice", requests: "cancel-twice.http", only: list{"produce/after/kill"}}
 
 func TestSavedUnsentRequests(t *testing.T) {
 	t.Parallel()
