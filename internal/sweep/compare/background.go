@@ -1,6 +1,7 @@
 package compare
 
 import (
+	"bytes"
 	"maps"
 	"slices"
 
@@ -23,12 +24,23 @@ func (w Words) Add(r *Record) {
 }
 
 // eachLettered calls f for each word of a record that has a letter and at least two bytes, in lower case: for o-17, but not for 17.
+// A date or a time is one word.
 func eachLettered(r *Record, f func(folded []byte)) {
 	var folded []byte
+	hasLetter := func(word []byte) bool {
+		return slices.ContainsFunc(word, func(c byte) bool { return isLetter(c, false) && !isDigit(c) })
+	}
 	eachField(r, func(_ int, field []byte) {
-		eachName(field, func(word, _ []byte, _ *timeWord) {
+		rest := slices.Clone(field)
+		for _, t := range appendTimes(nil, field, isBinary(field)) {
+			if hasLetter(field[t.start:t.end]) {
+				f(appendFolded(nil, []byte(t.key())))
+			}
+			copy(rest[t.start:t.end], bytes.Repeat([]byte(" "), t.end-t.start))
+		}
+		eachWord(rest, func(word []byte) {
 			folded = appendFolded(folded[:0], word)
-			if len(word) > 1 && slices.ContainsFunc(word, func(c byte) bool { return isLetter(c, false) && !isDigit(c) }) {
+			if len(word) > 1 && hasLetter(word) {
 				f(folded)
 			}
 		})

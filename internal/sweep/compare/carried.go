@@ -7,17 +7,17 @@ import (
 
 // Carried returns the input records that an output refers to.
 // inputs are certain: the output has a word that only this input record has, such as o-01.
-// numbers may be chance: the output has only a short number of the input record, such as its amount, or its time.
+// numbers may be chance: the output has only a short number of the input record, such as its amount.
 func (x *Index) Carried(r *Record) (inputs, numbers []int) {
 	s := scanner{index: x}
 	var named []int // the records whose id is a number in the output
 	for _, seen := range s.matches(r) {
 		switch w := &x.words[seen.word]; {
-		case w.tier == distinct, w.tier == timed && x.bestWords[w.input] == seen.word:
+		case w.tier == distinct:
 			inputs = append(inputs, int(w.input))
 		case w.tier == numeric && x.bestWords[w.input] == seen.word:
 			named = append(named, int(w.input))
-		case w.tier != shared:
+		case w.tier == numeric:
 			numbers = append(numbers, int(w.input))
 		}
 	}

@@ -67,12 +67,12 @@ func (r *Rules) readable(sink string, outputs []Record) []Record {
 	return outputs
 }
 
-// inputsIn returns the input records of which some outputs have a word that is not shared.
-func (x *Index) inputsIn(outputs []Record) map[int]bool {
+// inputsIn returns the input records of which some outputs have a word, up to a tier.
+func (x *Index) inputsIn(outputs []Record, weakest tier) map[int]bool {
 	inputs, s := make(map[int]bool), scanner{index: x}
 	for i := range outputs {
 		for _, seen := range s.matches(&outputs[i]) {
-			if w := &x.words[seen.word]; w.tier != shared {
+			if w := &x.words[seen.word]; w.tier <= weakest {
 				inputs[int(w.input)] = true
 			}
 		}
@@ -130,7 +130,7 @@ func (r *Reference) Stored(run Run, except string) map[int]string {
 			continue
 		}
 		if kind, _ := SplitSink(s.Name); kind == TableSink || kind == EffectsSink {
-			for input := range r.rules.Input.inputsIn(r.rules.readable(s.Name, run[s.Name])) {
+			for input := range r.rules.Input.inputsIn(r.rules.readable(s.Name, run[s.Name]), numeric) {
 				stored[input] = s.Name
 			}
 		}

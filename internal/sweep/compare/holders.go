@@ -136,8 +136,8 @@ func (all *SideOutputs) Holder(input int) (best Holder) {
 	}
 	x, record := all.index, &all.index.input[input].Record
 	eachField(record, func(_ int, field []byte) {
-		eachName(field, func(key, _ []byte, _ *timeWord) {
-			id, ok := x.ids[string(appendFolded(nil, key))]
+		eachWord(field, func(word []byte) {
+			id, ok := x.ids[string(appendFolded(nil, word))]
 			if !ok || best.Has == HasValue {
 				return
 			}
@@ -158,7 +158,7 @@ func (all *SideOutputs) Holder(input int) (best Holder) {
 // A word such as its customer does not, because s may have it from another record.
 func (all *SideOutputs) identifies(wordID int32, input int, s *sideOutput) bool {
 	tier := all.index.words[wordID].tier
-	if tier == distinct || tier == timed || wordID == all.index.bestWords[input] {
+	if tier == distinct || wordID == all.index.bestWords[input] {
 		return true
 	}
 	// The requests about one order share its id. That id counts unless s names a single request.

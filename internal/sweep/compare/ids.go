@@ -20,7 +20,7 @@ type ids struct {
 	want  map[int32]int // the unnamed outputs by their ids, which may be noWord
 }
 
-// expectIDs learns the ids in the outputs of two runs without faults. The tier of the sink is not numeric.
+// expectIDs learns the ids in the outputs of two runs without faults. The tier of the sink is distinct or shared.
 func (w *words) expectIDs(a, b []Record, ta, tb tally) *ids {
 	x := &ids{index: w.index, outputs: len(a), tier: w.tier, usual: map[int32]int32{}}
 	for seen, n := range ta.counts {

@@ -16,8 +16,6 @@ const (
 	numeric
 	// shared words are the rarest ones of a record that are in other records, too: the id of an order with two events.
 	shared
-	// timed words are times in one input record only. An output may have the time of another record, such as the start of its window.
-	timed
 	tiers
 )
 
@@ -28,7 +26,6 @@ type word struct {
 	latest  int32  // the last one
 	records int32  // how many have it
 	tier    tier
-	isTime  bool // see timeWord
 }
 
 // noWord is the name of an input record that no word tells from the others.
@@ -40,6 +37,7 @@ type Index struct {
 	words     []word           // in the order of the input
 	ids       map[string]int32 // of the words that have a tier, in lower case
 	bestWords []int32          // the best word of each input record, or noWord
+	times     inputTimes
 
 	common   map[string]bool   // the words that each of several records has, in lower case
 	firstOf  map[int]int       // see findEqual
@@ -52,6 +50,7 @@ type Index struct {
 func NewIndex(input []Input) *Index {
 	x := &Index{input: input, ids: make(map[string]int32, len(input)), bestWords: make([]int32, len(input)), firstOf: findEqual(input)}
 	x.searched = sync.OnceValue(func() inputWords { return wordsOf(input[:min(len(input), maxSearched)]) })
+	x.times = inputTimes{}
 	var all []int32                 // the words of all records
 	ends := make([]int, len(input)) // where the words of each record end in all
 	var folded []byte
@@ -62,14 +61,11 @@ func NewIndex(input []Input) *Index {
 		}
 		x.events++
 		eachField(&input[i].Record, func(_ int, field []byte) {
-			eachName(field, func(key, text []byte, t *timeWord) {
-				folded = appendFolded(folded[:0], key)
-				id, isNewInRecord := x.add(folded, text, int32(i))
-				if isNewInRecord {
+			x.times.add(field)
+			eachWord(field, func(text []byte) {
+				folded = appendFolded(folded[:0], text)
+				if id, isNewInRecord := x.add(folded, text, int32(i)); isNewInRecord {
 					all = append(all, id)
-				}
-				if t != nil {
-					x.words[id].isTime, x.words[id].tier = true, t.tier
 				}
 			})
 		})
@@ -84,7 +80,7 @@ func NewIndex(input []Input) *Index {
 	for i, first := range x.firstOf {
 		x.bestWords[i] = x.bestWords[first]
 	}
-	x.common = partsOfTimes(input)
+	x.common = map[string]bool{}
 	for text, id := range x.ids {
 		if x.events > 1 && int(x.words[id].records) == x.events {
 			x.common[text] = true
@@ -94,19 +90,6 @@ func NewIndex(input []Input) *Index {
 		}
 	}
 	return x
-}
-
-// partsOfTimes returns the parts of the first record's dates and times, in lower case. Most records have those, such as Dec and GMT.
-func partsOfTimes(input []Input) map[string]bool {
-	parts := map[string]bool{}
-	if len(input) == 0 {
-		return parts
-	}
-	value := input[0].Value
-	for _, t := range appendTimes(nil, value, isBinary(value)) {
-		eachWord(value[t.start:t.end], func(part []byte) { parts[string(appendFolded(nil, part))] = true })
-	}
-	return parts
 }
 
 // add counts a word of an input record, and reports whether it is new in this record.
@@ -130,17 +113,13 @@ func (x *Index) add(folded, text []byte, input int32) (id int32, isNew bool) {
 func (x *Index) rank(ids []int32) (best int32) {
 	rarest := int32(x.events) // the fewest records that share one of its words
 	for _, id := range ids {
-		if w := &x.words[id]; w.records > 1 && !w.isTime && !isNumeric(w.text) {
+		if w := &x.words[id]; w.records > 1 && !isNumeric(w.text) {
 			rarest = min(rarest, w.records)
 		}
 	}
 	best = noWord
 	for _, id := range ids {
 		switch w := &x.words[id]; {
-		case w.isTime && w.records == 1: // it has its tier from its spelling
-		case w.isTime: // the records of one second are not related
-			w.tier = unused
-			continue
 		case w.records == 1 && isNumeric(w.text):
 			w.tier = numeric
 		case w.records == 1:

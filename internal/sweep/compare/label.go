@@ -3,7 +3,6 @@ package compare
 import (
 	"bytes"
 	"slices"
-	"strings"
 	"unicode/utf8"
 
 	"github.com/fencepostmq/fencepost/internal/lists"
@@ -146,18 +145,13 @@ func (x *Index) TopicOf(s Subject) string {
 	return topic
 }
 
-// hasWord reports whether a field has a word, which may be a date or a time, or a part of one.
 func hasWord(field []byte, word string) (found bool) {
-	if strings.ContainsAny(word, ":/ ") {
-		eachName(field, func(_, text []byte, _ *timeWord) { found = found || bytes.EqualFold(text, []byte(word)) })
-		return found
-	}
 	eachWord(field, func(text []byte) { found = found || bytes.EqualFold(text, []byte(word)) })
 	return found
 }
 
-// HasWord reports whether a word tells some input records from others, and is no time.
+// HasWord reports whether a word tells some input records from others.
 func (x *Index) HasWord(word string) bool {
-	id, ok := x.ids[string(appendFolded(nil, []byte(word)))]
-	return ok && !x.words[id].isTime
+	_, ok := x.ids[string(appendFolded(nil, []byte(word)))]
+	return ok
 }

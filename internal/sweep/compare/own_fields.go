@@ -156,7 +156,7 @@ func (o *ownFields) learnRole(path string, inputs []Fields, other [][]Fields) (_
 	case ColumnNamed(o.rules.Tables[o.sink], path).isLink():
 		return Pointer, true
 	case role == Time:
-	case o.words.tier < shared && followsInput(path, samples): // such as a price with tax
+	case o.words.tier != shared && followsInput(path, samples): // such as a price with tax
 		for _, value := range all {
 			o.counted[fieldValue{path, value}] = true
 		}

@@ -99,30 +99,11 @@ func prefixedLengths(c byte) [3]int {
 	return lengths
 }
 
-// eachWord calls f for the words of a field of the input, and for the parts of its dates and times.
-func eachWord(field []byte, f func(text []byte)) { eachWordOutside(nil, field, isBinary(field), f) }
-
-// eachName calls f for what may name a record in a field: its words, and each date or time as a whole. key is the part of text by which it
-// is found. t is nil for a word.
-func eachName(field []byte, f func(key, text []byte, t *timeWord)) {
+// eachWord calls f for the words of a field of the input.
+func eachWord(field []byte, f func(text []byte)) {
 	binary := isBinary(field)
-	times := appendTimes(nil, field, binary)
-	eachWordOutside(times, field, binary, func(text []byte) { f(text, text, nil) })
-	for i := range times {
-		if t := &times[i]; t.tier != unused {
-			f(field[t.from:t.to], field[t.start:t.end], t)
-		}
-	}
-}
-
-// eachWordOutside calls f for the words of a field that begin in none of some times.
-func eachWordOutside(times []timeWord, field []byte, binary bool, f func(text []byte)) {
 	next := 0 // where the next word may begin
-	for i := 0; i < len(field); i++ {
-		if len(times) > 0 && i == times[0].start {
-			i, times = times[0].end-1, times[1:]
-			continue
-		}
+	for i := range field {
 		if !isLetter(field[i], binary) {
 			continue
 		}
@@ -181,20 +162,15 @@ func (s *scanner) scan(n int, field []byte) {
 	binary := isBinary(field)
 	column := uint32(n) << 16 // so that the columns of a key differ from those of a value
 	s.times = appendTimes(s.times[:0], field, binary)
-	times := s.times
+	otherTimes := slices.DeleteFunc(s.times, s.index.times.has)
 	for i := 0; i < len(field); i++ {
-		if len(times) > 0 && i >= times[0].start {
-			t := times[0]
-			if id, ok := s.index.ids[string(s.folded[t.from:t.to])]; ok {
-				s.add(id, t.start, column, binary)
-			}
-			i, times = t.end-1, times[1:]
-			continue
-		}
 		if c := field[i]; !isLetter(c, binary) {
 			if !binary && endsColumn(c) {
 				column++
 			}
+			continue
+		}
+		if isIn(&otherTimes, i) {
 			continue
 		}
 		id, length := int32(0), 0
@@ -207,21 +183,16 @@ func (s *scanner) scan(n int, field []byte) {
 		if length == 0 {
 			continue
 		}
-		s.add(id, i, column, binary)
+		seen := wordMatch{word: id}
+		if s.index.words[id].tier == numeric {
+			seen.field = column
+			if !binary {
+				seen.field = fieldOf(s.folded[:i], column)
+			}
+		}
+		s.seen = append(s.seen, seen)
 		i += length - 1
 	}
-}
-
-// add adds the match of a word that begins at start.
-func (s *scanner) add(id int32, start int, column uint32, binary bool) {
-	seen := wordMatch{word: id}
-	if s.index.words[id].tier == numeric {
-		seen.field = column
-		if !binary {
-			seen.field = fieldOf(s.folded[:start], column)
-		}
-	}
-	s.seen = append(s.seen, seen)
 }
 
 func endsColumn(c byte) bool { return c == '|' || c == ',' || c == '\t' }

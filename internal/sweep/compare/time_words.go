@@ -6,16 +6,36 @@ import (
 	"strings"
 )
 
-// This file finds the dates and times that would fall apart into several words. Their parts name no record: the 02Z of an input is also
-// in each output that the program stamps in second 2. 2026-12-01, 01.12.2026 and 20261201T100102Z are one word anyway, and may be ids.
-// A space separates a date from its time, so that the date is also found in a column without a time.
+// This file finds the dates and times that fall apart into several words. An output has such a word of the input only if it has the whole
+// date or time: the 02Z of an input is also in each output that the program stamps in second 2.
+// 2026-12-01, 01.12.2026 and 20261201T100102Z are one word anyway, and may be ids.
 
 // A timeWord is a date or a time in a field.
 type timeWord struct {
-	start, end int
-	// field[from:to] is the part that a program is unlikely to respell. It lacks the weekday, the zone, and zeros at the end.
-	from, to int
-	tier     tier // if only one input record has it
+	start, end int // a time starts after its hour, so that 2026-12-01T10 also names the window of that hour
+	// These are the parts that a program is unlikely to respell. value lacks the weekday, the zone, and zeros at the end.
+	day, value []byte // day is the 2026-12-01 before a time, or nil
+}
+
+func (t *timeWord) key() string { return string(t.day) + string(t.value) }
+
+// inputTimes has the keys of the dates and times of the input.
+type inputTimes map[string]bool
+
+func (all inputTimes) add(field []byte) {
+	for _, t := range appendTimes(nil, field, isBinary(field)) {
+		all[t.key()], all[string(t.value)] = true, true // an output may leave out the day
+	}
+}
+
+func (all inputTimes) has(t timeWord) bool { return all[t.key()] }
+
+// isIn reports whether a position is in one of some times. It drops those that end before it.
+func isIn(times *[]timeWord, at int) bool {
+	for len(*times) > 0 && (*times)[0].end <= at {
+		*times = (*times)[1:]
+	}
+	return len(*times) > 0 && (*times)[0].start <= at
 }
 
 // appendTimes appends the dates and times of a field, in their order. It looks closer only at a separator after a digit.
@@ -40,33 +60,27 @@ func appendTimes(all []timeWord, field []byte, binary bool) []timeWord {
 	return all
 }
 
-// timeAt returns the time whose hour ends at c, with its date if a T joins them.
+// timeAt returns the time whose hour ends at c.
 func timeAt(c cursor, binary bool) (t timeWord, ok bool) {
-	const date = "0000-00-00T"
-	t.start = c.at - min(2, c.countBefore(isDigit))
+	const day = "0000-00-00"
+	hour := cursor{c.text, c.at - min(2, c.countBefore(isDigit))}
+	t.start = c.at
 	if !c.skip(":00") {
 		return t, false
 	}
 	hasSeconds := c.has(":00")
-	t.to = c.skipSeconds()
-	isUTC := c.skip("Z")
-	hasSuffix := isUTC || c.skipSuffix()
-	t.end = c.at
+	end := c.skipSeconds()
+	hasSuffix := c.skip("Z") || c.skipSuffix()
+	t.value, t.end = c.text[hour.at:end], c.at
 
-	before := cursor{c.text, t.start}
-	hasDate := before.follows(date)
-	isInWord := before.followsLetter() && !before.follows("T") || c.isAtLetter()
+	isInWord := hour.followsLetter() && !hour.follows("T") || c.isAtLetter()
 	if isInWord && !binary { // in binary data, the bytes around a string may be letters by chance
 		return t, false
 	}
-	if hasDate {
-		t.start -= len(date)
+	if hour.follows(day+"T") || hour.follows(day+" ") {
+		t.day = c.text[hour.at-1-len(day) : hour.at-1]
 	}
-	if hasDate || isUTC { // the clock comes to any other time each day
-		t.tier = timed
-	}
-	t.from = t.start
-	return t, hasDate || hasSeconds || hasSuffix // 1:12 may be a tenant and an id
+	return t, t.day != nil || hasSeconds || hasSuffix // 1:12 may be a tenant and an id
 }
 
 // skipSeconds skips the seconds and their fraction, if there are any. It returns where they end without their last zeros.
@@ -104,7 +118,7 @@ func (c *cursor) skipSuffix() bool {
 	return false
 }
 
-// dateAt returns the date whose first number ends at c. Like 2026-12-01, it is no better a name than a number.
+// dateAt returns the date whose first number ends at c.
 func dateAt(c cursor) (t timeWord, ok bool) {
 	number := cursor{c.text, c.at - c.countBefore(isDigit)}
 	from, end := number, number
@@ -120,7 +134,7 @@ func dateAt(c cursor) (t timeWord, ok bool) {
 	if from.followsWord() || end.continuesWord() {
 		return t, false // such as INV-2026/10/17
 	}
-	return timeWord{start: from.weekdayBefore(), from: from.at, to: end.at, end: end.at, tier: numeric}, true
+	return timeWord{start: from.weekdayBefore(), end: end.at, value: c.text[from.at:end.at]}, true
 }
 
 // skipDate skips a date such as 2026/12/01, 12/1/2026, 01 Dec 2026 or 01/Dec/2026. If there is none, c may be anywhere.

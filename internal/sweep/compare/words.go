@@ -40,8 +40,6 @@ const (
 	numericLead = 10.0 / 9
 	// sharedLead is the same for shared words, against the better of the other two tiers.
 	sharedLead = 2
-	// timedLead is how many times more records the outputs must have the times of than they have words of any other tier.
-	timedLead = 2
 )
 
 // bestTier returns the tier that tells most outputs apart, or unused. One word in all outputs is a constant of the
@@ -55,7 +53,6 @@ func (x *Index) bestTier(t *tally) tier {
 			score[x.words[s.word].tier]++
 		}
 	}
-	found := score
 	for tier := range score {
 		score[tier] = min(score[tier], t.traced[tier])
 	}
@@ -70,41 +67,7 @@ func (x *Index) bestTier(t *tally) tier {
 	if score[shared] > sharedLead*score[best] { // the outputs have the id of the order, and not that of its event
 		best = shared
 	}
-	if x.goesByTimes(t, found[best]) {
-		best = timed
-	}
 	return best
-}
-
-// goesByTimes reports whether only their times tell the records apart in a sink, as for the readings of a few sensors.
-// others is the number of words of the best other tier in the sink.
-func (x *Index) goesByTimes(t *tally, others int) bool {
-	if t.traced[timed] == 0 {
-		return false
-	}
-	records := map[int32]bool{}
-	for s := range t.counts {
-		if w := &x.words[s.word]; w.tier == timed {
-			records[w.input] = true
-		}
-	}
-	if 2*len(records) <= x.events {
-		return false // such as the starts of some windows, or the last time at which each sensor was seen
-	}
-	return len(records) > timedLead*others
-}
-
-// agreeOnTimes reports whether two runs have each time of the input equally often. They need not if a time is a watermark.
-func (r *Rules) agreeOnTimes(a, b tally) bool {
-	for _, t := range []tally{a, b} {
-		for seen := range t.counts {
-			isTime := r.Input.words[seen.word].tier == timed
-			if isTime && a.counts[seen] != b.counts[seen] && !r.isLeftOut(seen) {
-				return false
-			}
-		}
-	}
-	return true
 }
 
 // keepBestFields keeps the numeric matches only in the fields that have the most of them.
@@ -151,9 +114,6 @@ func (x *Index) subject(id int32) int32 {
 func (r *Rules) expectWords(a, b []Record, steady bool) (w *words, problem string) {
 	x := r.Input
 	ta, tb := x.tally(a), x.tally(b)
-	if ta.traced[timed] > 0 && !r.agreeOnTimes(ta, tb) {
-		ta.traced[timed] = 0
-	}
 	tier := x.bestTier(&ta)
 	if tier == unused {
 		return nil, ""
