@@ -14,6 +14,7 @@ import (
 func init() {
 	designs["parcels"] = func() { handleParcels(setStatus) }
 	designs["parcel-trail"] = func() { handleParcels(keepTrail) }
+	designs["parcel-copies"] = func() { handleParcels(copyStatus) }
 	designs["bank"], designs["bank-view"] = bank, bankView
 }
 
@@ -22,6 +23,8 @@ type entityEvent struct {
 	ID    string
 	Cents int32
 	topic string
+
+	Status, By string
 }
 
 func entityEventOf(r *kgo.Record) (e entityEvent, ok bool) {
@@ -73,6 +76,13 @@ func keepTrail(e entityEvent) []statement {
 	const entry = "INSERT INTO trail VALUES ($1, $2, (SELECT status FROM parcels WHERE id = $1)) ON CONFLICT DO NOTHING"
 	last := statement{"UPDATE parcels SET last_event = $2 WHERE id = $1", e.ID, e.topic}
 	return slices.Concat([]statement{{entry, e.ID, e.topic}}, setStatus(e), []statement{last})
+}
+
+// copyStatus takes the status from an event, unless the parcel has come further. It always notes who has sent the event.
+func copyStatus(e entityEvent) []statement {
+	const upsert = "INSERT INTO parcels (id, status, last_event) VALUES ($1, $2, $3) ON CONFLICT (id) DO UPDATE SET last_event = $3, " +
+		"status = CASE WHEN parcels.status IN ('SENT', 'REFUSED') OR $2 = 'NEW' THEN parcels.status ELSE $2 END"
+	return []statement{{upsert, e.ID, e.Status, e.By}}
 }
 
 // readFromStart reads both topics of a bank without a group. Kafka has no order between topics, and transfersFirst chooses the unusual one.

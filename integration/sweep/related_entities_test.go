@@ -35,6 +35,21 @@ func parcelFlags(t *testing.T, cents func(n int) int) []string {
 	}
 }
 
+// statusFlags is parcelFlags with a status and a sender in each event.
+func statusFlags(t *testing.T) []string {
+	file := func(topic, status, by string, first, last int) string {
+		var lines []string
+		for n := first; n <= last; n++ {
+			lines = append(lines, fmt.Sprintf(`{"id": "p-%d", "status": %q, "by": %q}`+"\n", n, status, by))
+		}
+		return inputOf(t, topic, lines)
+	}
+	return []string{
+		"--in-order", file("placed", "NEW", "shop", 10, 21), file("paid", "PAID", "billing", 10, 21),
+		file("sent", "SENT", "warehouse", 10, 17), file("refused", "REFUSED", "risk", 18, 21), withTables(t, "files.sql"),
+	}
+}
+
 // bankFlags returns the flags for six accounts and eighteen transfers.
 func bankFlags(t *testing.T) []string {
 	var transfers []string
@@ -100,6 +115,17 @@ func TestRelatedLagWithBranches(t *testing.T) {
 				t.Errorf("passed is %v, with the notes %v", r.Passed(), r.Notes)
 			}
 		})
+	}
+}
+
+// TestRelatedLagWithCopiedTexts has a right status beside the sender of the last event, and both come from the input.
+func TestRelatedLagWithCopiedTexts(t *testing.T) {
+	tier.Need(t, tier.Full)
+	t.Parallel()
+	const lag = "input/before/lag/first-in-paid"
+	r := sweepCommand(t, nil, append(statusFlags(t), "--forbid=lag", "--only="+lag), service(t, "parcel-copies", ""))
+	if c := wantCell(t, r, lag, cell.WrongValue, "this only warns"); c.Breaks {
+		t.Errorf("the cell breaks:\n%s", c.Report)
 	}
 }
 

@@ -123,7 +123,8 @@ func (s *statuses) list(sink *Sink) {
 	}
 }
 
-// HasWrongStatus reports whether some rows of a table have a wrong text, and no column of statuses is right in all of them.
+// HasWrongStatus reports whether a table has a status that the program sets itself, and each text that may be its status is wrong in some row.
+// A wrong text from the input proves nothing, because a correct program may copy the sender of the last event to updated_by.
 func (r *Reference) HasWrongStatus(sink string, rows []Record) bool {
 	t, isTable := r.expectations[sink].(*table)
 	if !isTable || t.values == nil {
@@ -137,10 +138,17 @@ func (r *Reference) HasWrongStatus(sink string, rows []Record) bool {
 			return len(run.rows[id]) > 0 && !bytes.Equal(want, got)
 		})
 	}
-	if len(v.statuses.columns) > 0 {
-		return lists.Every(v.statuses.columns, isWrong)
-	}
-	return slices.ContainsFunc(v.states, isWrong) // the program copies its status from the input
+	copied := lists.Filter(v.states, func(c Column) bool { return r.rules.comesFromLaterRecord(v, c) })
+	return len(v.statuses.columns) > 0 && lists.Every(slices.Concat(v.statuses.columns, copied), isWrong)
+}
+
+// comesFromLaterRecord reports whether a row has a text in a column that its first record lacks, as it lacks SENT, but not the customer.
+func (r *Rules) comesFromLaterRecord(v *values, c Column) bool {
+	return slices.ContainsFunc(v.changed, func(id string) bool {
+		want, _ := v.want.text(id, c)
+		writers := v.writersOf(id)
+		return len(want) > 0 && len(writers) > 1 && !hasDigit(want) && !r.Input.SharesWord(writers[0], string(want))
+	})
 }
 
 // withoutStatuses returns the wrong fields of a sink, apart from the statuses that Compare has.
