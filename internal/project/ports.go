@@ -60,9 +60,8 @@ func newPortsOf(start *sweep.Start) (ports []string) {
 	return ports
 }
 
-// settingsWithPort returns the settings that have a port, and that no choice explains yet.
-func (p *Project) settingsWithPort(port string) settings {
-	return lists.Filter(p.unused(), func(s setting) bool {
+func (all settings) withPort(port string) settings {
+	return lists.Filter(all, func(s setting) bool {
 		_, own := cutPort(s.value)
 		return own == port
 	})
@@ -73,7 +72,7 @@ func isOfProject(s setting) bool { return s.source != inEnvironment }
 // learnPorts finds the project's settings of the ports at which the program has listened.
 func (p *Project) learnPorts(start *sweep.Start) {
 	for _, port := range newPortsOf(start) {
-		for _, s := range lists.Filter(p.settingsWithPort(port), isOfProject) {
+		for _, s := range lists.Filter(p.unused().withPort(port), isOfProject) {
 			before, _ := cutPort(s.value)
 			p.setPort(s, before)
 		}
@@ -102,7 +101,7 @@ func (p *Project) guessPorts(s *sweep.Start, files textFiles, next *learned) (is
 		return false
 	}
 	for _, port := range newPortsOf(s) {
-		candidates := p.settingsWithPort(port)
+		candidates := p.unused().withPort(port)
 		if slices.ContainsFunc(candidates, isOfProject) {
 			continue // learnPorts takes it
 		}
@@ -131,10 +130,7 @@ func (f textFile) variablesFor(port string) settings {
 	if !strings.Contains(f.content, port) {
 		return nil // the patterns are slow
 	}
-	all := lists.Filter(f.variablesWithDefaults(), func(s setting) bool {
-		_, own := cutPort(s.value)
-		return own == port
-	})
+	all := f.variablesWithDefaults().withPort(port)
 	// A default may also follow in a later line, as in Go: addr := os.Getenv("HTTP_ADDR"); if addr == "" { addr = ":8080" }.
 	quoted := regexp.MustCompile(`["']((?:[\w.\[\]:]*:)?` + port + `)["']`)
 	for _, at := range quoted.FindAllStringSubmatchIndex(f.content, maxGuesses) {

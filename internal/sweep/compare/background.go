@@ -31,8 +31,11 @@ func eachLettered(r *Record, f func(folded []byte)) {
 		return slices.ContainsFunc(word, func(c byte) bool { return isLetter(c, false) && !isDigit(c) })
 	}
 	eachField(r, func(_ int, field []byte) {
-		rest := slices.Clone(field)
-		for _, t := range appendTimes(nil, field, isBinary(field)) {
+		rest, times := field, appendTimes(nil, field, isBinary(field))
+		if times != nil {
+			rest = slices.Clone(field)
+		}
+		for _, t := range times {
 			if hasLetter(field[t.start:t.end]) {
 				f(appendFolded(nil, []byte(t.key())))
 			}

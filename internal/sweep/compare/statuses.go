@@ -146,8 +146,11 @@ func (r *Reference) HasWrongStatus(sink string, rows []Record) bool {
 func (r *Rules) comesFromLaterRecord(v *values, c Column) bool {
 	return slices.ContainsFunc(v.changed, func(id string) bool {
 		want, _ := v.want.text(id, c)
+		if len(want) == 0 || hasDigit(want) {
+			return false // the id of a payment is no status
+		}
 		writers := v.writersOf(id)
-		return len(want) > 0 && len(writers) > 1 && !hasDigit(want) && !r.Input.SharesWord(writers[0], string(want))
+		return len(writers) > 1 && !r.Input.SharesWord(writers[0], string(want))
 	})
 }
 

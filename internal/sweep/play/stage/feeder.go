@@ -164,7 +164,8 @@ type remark struct {
 
 // take returns the next records until there are n, and notes them in the timeline.
 func (f *Feeder) take(n int, r remark) (all []outgoing) {
-	if n = min(n, f.end, f.openRecords()); f.fed >= n || f.status.Err() != nil {
+	n = min(n, f.end, f.openRecords())
+	if f.fed >= n || f.status.Err() != nil {
 		return nil
 	}
 	f.times = append(f.times, slices.Repeat([]float64{f.kafka.Trace.Seconds(time.Now())}, n-f.fed)...)
