@@ -71,7 +71,7 @@ func sagaOf(seed uint64) *design {
 
 var sagaSeeds = simulation{
 	name: "sagas", title: "with topics that depend on each other", inCI: 4, first: 9200001, seeds: 60,
-	maxWrongPasses: 0, maxCorrectFails: 1,
+	maxWrongPasses: 0, maxCorrectFails: 0,
 }
 
 func TestSagas(t *testing.T) {
