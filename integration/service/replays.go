@@ -18,7 +18,9 @@ func replays() {
 	client := newClient(producerOptions(), kgo.ConsumeTopics("orders"))
 	for {
 		for _, r := range client.PollFetches(ctx).Records() {
-			if err := transact(statement{"UPDATE shelf SET units = units - $1", orderOf(r).Cents}); err != nil {
+			take := statement{"UPDATE shelf SET units = units - $1", 2 * orderOf(r).Cents}
+			giveBack := statement{"UPDATE shelf SET units = units + $1", orderOf(r).Cents}
+			if err := transact(take, giveBack); err != nil {
 				log.Print(err)
 			}
 		}

@@ -53,9 +53,6 @@ func (d WriteDiff) HasNoExtra() bool { return d.IsKnown && d.Extra == 0 }
 // OnlyLacks reports whether it is known that writes are missing, and that none is extra.
 func (d WriteDiff) OnlyLacks() bool { return d.HasNoExtra() && d.Missing > 0 }
 
-// OnlyAdds reports whether it is known that writes are extra, and that none is missing.
-func (d WriteDiff) OnlyAdds() bool { return d.IsKnown && d.Extra > 0 && d.Missing == 0 }
-
 // CompareWrites compares the writes to a sink. run has the acts of r, and may be nil.
 func (b *Baseline) CompareWrites(r *recording.Recording, run *story.Run, sink string) WriteDiff {
 	usual := b.writeCounts[sink]

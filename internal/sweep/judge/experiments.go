@@ -47,6 +47,9 @@ func ExplainAlone(p *Problem, r, control *recording.Recording, b *baseline.Basel
 	if e == nil {
 		return false
 	}
+	if p.isReplayed && e.IsLoss() {
+		return false // the restart has written the skipped record, and this run has too few old ones to show the repeat
+	}
 	why := e.Find(rules.Cause, rules.Moment)
 	story := e.Story()
 	if story == nil || why.Mistake == "" && p.Mistake != "" {

@@ -72,7 +72,8 @@ func problemOf(e *cause.Evidence, why *cause.Cause, wait time.Duration) Problem 
 		Outcome: cell.Outcome(f.Kind), Sink: phrase.UserName(f.Sink), Records: f.Records, Names: NamesOf(f),
 		Text: cause.ProblemText(e, why.Text), Cause: why.Text, beforeCause: cause.BeforeCause(e), Advice: why.Advice,
 		Mistake: why.Mistake, Process: why.Process, Reach: why.Reach, Aliases: aliasesOf(e),
-		Record: lists.At(e.Record()), Finding: f, HasHoles: e.HasHoles(), hasAddedFault: e.Rec.AddedFault() != "",
+		Record: lists.At(e.Record()), Finding: f, HasHoles: e.Path.HasHoles(), hasAddedFault: e.Rec.AddedFault() != "",
+		isReplayed: e.IsReplayed,
 	}
 	p.SetBecause(why.Because)
 	if f.Kind != compare.Moved {

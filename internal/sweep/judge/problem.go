@@ -55,6 +55,7 @@ type Problem struct {
 	waitsIn       string // the transit sink in which its records still wait, or ""
 	awaitsInput   bool   // its records are not committed, and may be written when more input comes
 	hasAddedFault bool   // see Recording.AddedFault
+	isReplayed    bool   // see cause.Evidence.IsReplayed
 }
 
 // A Handler says in which part of the program a problem is. Each field is a position in Profile.Kinds, if that is known.

@@ -219,7 +219,7 @@ func (e *Evidence) causeOfRepeat() *Cause {
 	case isReadAgain:
 		c.Text = e.Again() + ", because the input was read again"
 		c.Advice = e.adviceForReread()
-		if e.isReplayed() {
+		if e.IsReplayed {
 			c.Because = phrase.Say("after a restart, the program has read old records again and has written for them")
 		}
 	case r.Restarts > 0 && !wasCallCut:

@@ -40,22 +40,24 @@ type Evidence struct {
 	Shown compare.Kind
 	// IsRetriedLate says that the retry of the record has overwritten the newer records that the finding names.
 	IsRetriedLate bool
+	// IsReplayed says that old records were written again after a restart, see findReplayedWriter.
+	IsReplayed bool
 	// IsWrittenLate says that an instance has written the wrong value after its pause, and no single amount explains it.
 	IsWrittenLate bool
 }
 
 // NewEvidence chooses one input record of a finding, and gathers what has happened to it. run has the acts of the recording, and may be nil.
 func NewEvidence(r *recording.Recording, run *story.Run, b *baseline.Baseline, f *compare.Finding) *Evidence {
-	return gather(r, run, b, f, b.CompareWrites(r, run, f.Sink))
+	return gather(r, run, b, f, b.CompareWrites(r, run, f.Sink), false)
 }
 
 // EvidenceForExcuse is NewEvidence without the counts of the writes. They choose the record to blame, but do not prove a loss:
 // a consumer that is stuck, and never commits, lacks writes, too.
 func EvidenceForExcuse(r *recording.Recording, run *story.Run, b *baseline.Baseline, f *compare.Finding) *Evidence {
-	return gather(r, run, b, f, baseline.WriteDiff{})
+	return gather(r, run, b, f, baseline.WriteDiff{}, true)
 }
 
-func gather(r *recording.Recording, run *story.Run, b *baseline.Baseline, f *compare.Finding, writes baseline.WriteDiff) *Evidence {
+func gather(r *recording.Recording, run *story.Run, b *baseline.Baseline, f *compare.Finding, writes baseline.WriteDiff, isForExcuse bool) *Evidence {
 	e := newEvidence(r, b, f)
 	e.Reread = slices.ContainsFunc(r.Fed, func(at trace.Location) bool { return len(r.Trace.Inputs[at.Partition].Repeated) > 0 })
 	e.writes = writes
@@ -76,7 +78,12 @@ func gather(r *recording.Recording, run *story.Run, b *baseline.Baseline, f *com
 	}
 	hasActs := run != nil && b.Usual != nil
 	if hasActs && f.Kind == compare.WrongValue && !e.isOwn() {
-		e.findWriter(run)
+		if !isForExcuse { // where duplicates are allowed, a repeat must not excuse a loss beside it
+			e.findReplayedWriter(run)
+		}
+		if !e.IsReplayed {
+			e.findWriter(run)
+		}
 	}
 	if e.record == compare.NoInput {
 		return e

@@ -54,14 +54,6 @@ func (m Mistake) MayBeMemory() bool {
 	return false
 }
 
-// HasHoles reports whether the story lacks steps that a run with one record alone would show.
-func (e *Evidence) HasHoles() bool {
-	if e.isReplayed() {
-		return false // that run may end before the restart, and would then show the skipped record as missing
-	}
-	return e.Path.HasHoles()
-}
-
 // EvidenceOfAlone returns the evidence about a finding from a run in which one record came alone, and from a control with the same input.
 // It returns nil if a run has too many acts, or cannot show which record is to blame for a wrong value.
 func EvidenceOfAlone(r, control *recording.Recording, b *baseline.Baseline, f *compare.Finding, record int) *Evidence {

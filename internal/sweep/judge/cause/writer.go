@@ -17,13 +17,12 @@ const MaxSuspects = 200
 // For example, a balance is too high, and the UPDATE for one payment has run twice.
 func (e *Evidence) findWriter(run *story.Run) {
 	aimed, isAimed := e.Rec.Aimed.Index(), e.Rec.Aimed.IsSet()
-	mayBeLost := !e.isReplayed()
-	if mayBeLost && isAimed && e.lacksAimedWrite(run, aimed) {
+	if isAimed && e.lacksAimedWrite(run, aimed) {
 		e.record, e.Shown = aimed, compare.Lost
 		return
 	}
 	suspects := e.suspects()
-	if skipped, ok := e.skippedWriter(suspects); ok && mayBeLost {
+	if skipped, ok := e.skippedWriter(suspects); ok {
 		e.record, e.Shown = skipped, compare.Lost
 		return
 	}
@@ -40,8 +39,7 @@ func (e *Evidence) findWriter(run *story.Run) {
 		}
 		// A path may lack a write only because the write has no id, so a loss needs a second sign.
 		fitsAmount := input == e.record
-		hasSecondSign := fitsAmount || path.Has((*story.Step).FailedAtSink)
-		if mayBeLost && path.Written() < usual.Written() && hasSecondSign {
+		if path.Written() < usual.Written() && (fitsAmount || path.Has((*story.Step).FailedAtSink)) {
 			e.record, e.Shown = input, compare.Lost
 			return
 		}
@@ -56,19 +54,34 @@ func (e *Evidence) findWriter(run *story.Run) {
 			return
 		}
 	}
-	isAmount := e.Finding.Subjects[0].Excess != 0
-	if isAmount && e.isReplayed() { // no write names its record
-		e.record, e.Shown = compare.NoInput, compare.Duplicated
-	}
 }
 
-// isReplayed reports whether a program that commits nothing has read old records again after a restart, and has written for them.
+// findReplayedWriter sets e.IsReplayed if a wrong amount comes from old records that a program without commits has written again after a restart.
 // A record that it had skipped is then written, too. For example, a bank without a group books all transfers again at each start.
-func (e *Evidence) isReplayed() bool {
+func (e *Evidence) findReplayedWriter(run *story.Run) {
 	if e.Rec.Restarts == 0 || len(e.Rec.Trace.Commits) > 0 {
-		return false
+		return
 	}
-	return e.Rec.Trace.HasReadAgain() && e.writes.OnlyAdds()
+	if !e.Rec.Trace.HasReadAgain() || e.writes.Missing > 0 {
+		return // it may have stored a position past a record
+	}
+	if e.Finding.Subjects[0].Excess == 0 {
+		return // the value is no amount
+	}
+	isWrittenAgain := func(input int) bool {
+		at := e.Rec.Fed[input]
+		in := e.Rec.Trace.Inputs[at.Partition]
+		return in.WasRepeated(at.Offset) && e.isWrittenMoreOften(e.follow(run, input))
+	}
+	suspects := e.suspects()
+	if i := slices.IndexFunc(suspects, isWrittenAgain); i >= 0 {
+		e.record = suspects[i]
+	} else if e.writes.Extra > 0 { // no write names its record
+		e.record = compare.NoInput
+	} else {
+		return
+	}
+	e.Shown, e.IsReplayed = compare.Duplicated, true
 }
 
 // suspects returns the input records that may have caused a wrong value. The record whose amount fits the difference comes first.
