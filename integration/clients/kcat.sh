@@ -39,9 +39,12 @@ to_json() {
 
 produce() {
   IFS=, read -r topic records codec batch mode <<<"$1"
-  local idempotent=false
+  local idempotent=false queue=()
   [ "$mode" = idempotent ] && idempotent=true
-  records "$records" | kcat -P -t "$topic" -K: -H from=matrix -z "$codec" -vvv \
+  # kcat reads ahead, and librdkafka's reaction to an error depends on whether the next batch is already queued. With a queue
+  # of one record, kcat waits for each result before it sends the next record.
+  [ "$batch" = 1 ] && queue=(-X queue.buffering.max.messages=1)
+  records "$records" | kcat -P -t "$topic" -K: -H from=matrix -z "$codec" -vvv "${queue[@]}" \
     -X enable.idempotence=$idempotent -X batch.num.messages="$batch" -X linger.ms=20 -X retry.backoff.ms=10 \
     -X max.in.flight=1 -X message.timeout.ms=200000 2>&1 | to_json "$topic" "$records" || true
 }
