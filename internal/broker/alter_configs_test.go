@@ -61,6 +61,7 @@ func TestAlterConfigsErrors(t *testing.T) {
 	}
 	want(t, "unknown operation", c.incrementalAlterConfigs(there, "unknown", "flush.ms=1"), "UNKNOWN_SERVER_ERROR Unknown operations type 9")
 
+	n.isEdited = true
 	if err := n.configs.Set(config.Topic("large"), map[string]string{"x": strings.Repeat("x", config.MaxBytes-1)}); err != nil {
 		t.Fatal(err)
 	}

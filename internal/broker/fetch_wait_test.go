@@ -180,6 +180,7 @@ func TestFetchWaitInterrupted(t *testing.T) {
 		"topic deleted": {func(_ *testBroker, c *client) { c.do(deleteTopicsRequest(6, "a")) }, "UNKNOWN_TOPIC_OR_PARTITION"},
 		"topic recreated": {func(n *testBroker, _ *client) {
 			old := n.topicByName("a")
+			n.isEdited = true
 			n.Broker.mu.Lock() // so that the request does not see that the topic is missing
 			delete(n.topics, "a")
 			delete(n.byID, old.id)

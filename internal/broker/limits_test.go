@@ -121,6 +121,7 @@ func TestPartitionLimit(t *testing.T) {
 	want(t, "too many for one topic later", c.createPartitions("a", MaxTopicPartitions+1),
 		"INVALID_PARTITIONS invalid partition count 10001: this broker allows up to 10000 for a topic")
 
+	b.isEdited = true
 	b.partitions = MaxTotalPartitions - 1 // as if there were other topics
 	want(t, "too many for all topics", c.createPartitions("a", 4), "POLICY_VIOLATION 2 more partitions exceed the limit of 100000 for all topics of this broker")
 	want(t, "too many for all topics", c.createTopics(newTopic("b", 2)), []string{"b POLICY_VIOLATION"})

@@ -430,6 +430,7 @@ func TestTxnLimits(t *testing.T) {
 		b := startBroker(t, Options{Log: zap.New(core)})
 		c := b.connect()
 		c.initTxnProducer()
+		b.isEdited = true
 		b.txns.idBytes = maxTransactionalBytes - transactionalOverhead - len("fits")
 		for _, tt := range [][2]string{{"fits", "NONE"}, {"more", "POLICY_VIOLATION"}, {"tx", "NONE"}, {"", "NONE"}} {
 			_, code := c.initProducerID(tt[0], nil)

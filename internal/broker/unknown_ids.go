@@ -100,7 +100,7 @@ func (b *Broker) noticeTopicIDs(req *wire.Request, ids [][16]byte) bool {
 func (b *Broker) warnOfTopicIDs(req *wire.Request, what string) {
 	if b.idWarnings.add(idWarning{client: req.Client}) {
 		b.options.Log.Warn(describeClient(req) + " " + what + ", probably from before a restart of the broker: restart the client, " +
-			"because some fail with UNKNOWN_TOPIC_ID or skip records. To add a topic without a restart, use fencepost topics create")
+			"because some fail with UNKNOWN_TOPIC_ID or skip records. To add a topic without a restart, use fencepost topics create" + b.dataAdvice())
 	}
 }
 
@@ -134,7 +134,15 @@ func (b *Broker) noticeProducerID(req *wire.Request, id int64, isTransactional b
 	} else if b.UnknownProducer() == producer.Accept {
 		advice = "--unknown-producer accept lets it go on, but its earlier records are gone"
 	}
-	b.options.Log.Warn(fmt.Sprintf("client %q uses the unknown producer id %d, probably from before a restart of the broker: %s", req.Client, id, advice))
+	b.options.Log.Warn(fmt.Sprintf("client %q uses the unknown producer id %d, probably from before a restart of the broker: %s", req.Client, id, advice+b.dataAdvice()))
+}
+
+// dataAdvice ends a line about an unknown id.
+func (b *Broker) dataAdvice() string {
+	if b.saver.store != nil {
+		return ". " + b.saver.store.Path() + " does not have that id: did the earlier broker have the same --data?"
+	}
+	return ". With --data DIR, clients go on after a restart"
 }
 
 // describeClient names the client of a request, with the producer id of its first batch.

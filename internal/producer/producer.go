@@ -255,11 +255,8 @@ func (t *Table) Memories() []Memory {
 	for _, id := range slices.Sorted(maps.Keys(t.producers)) {
 		s := t.producers[id]
 		m := Memory{ProducerID: id, Epoch: s.epoch, NextSequence: s.expected(), Batches: []Stored{}}
-		for i := range Window {
-			at := (int(s.next) + i) % Window
-			if r := s.sequences[at]; r.records > 0 {
-				m.Batches = append(m.Batches, Stored{r.first, r.last(), s.stored[at].baseOffset})
-			}
+		for r, stored := range s.batches() {
+			m.Batches = append(m.Batches, Stored{r.first, r.last(), stored.baseOffset})
 		}
 		all = append(all, m)
 	}
@@ -285,6 +282,18 @@ type storedBatch struct{ baseOffset, timestamp int64 }
 // find returns the index of a batch, or -1.
 func (s *state) find(b Batch) int {
 	return slices.Index(s.sequences[:], sequenceRange{b.FirstSequence, b.RecordCount})
+}
+
+// batches returns the remembered batches, the oldest first.
+func (s *state) batches() iter.Seq2[sequenceRange, storedBatch] {
+	return func(yield func(sequenceRange, storedBatch) bool) {
+		for i := range Window {
+			at := (int(s.next) + i) % Window
+			if s.sequences[at].records > 0 && !yield(s.sequences[at], s.stored[at]) {
+				return
+			}
+		}
+	}
 }
 
 // expected returns the first sequence of the next batch.

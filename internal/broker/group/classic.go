@@ -217,6 +217,7 @@ func javaMapBucket(name string) (hash uint32) {
 func (g *classicGroup) add(m *classicMember, protocolType string) {
 	if len(g.members) == 0 {
 		g.protocolType, g.leader = protocolType, m.id
+		g.c.changedLocked(g.id)
 	}
 	g.members = append(g.members, m)
 	g.updateBytes(m)
