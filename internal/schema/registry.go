@@ -28,6 +28,7 @@ type store struct {
 	decoders sync.Map // by the path of an id or a GUID, which never gets another schema
 
 	spelling sync.Map // the first text of each Avro schema, by its fingerprint
+	history  *history // nil unless the changes are saved
 
 	mu   sync.Mutex
 	size int               // of all requests in seen
@@ -47,7 +48,11 @@ func newStore() *store {
 
 func (s *store) register(subject string, stored sr.Schema) (id, version int, err error) {
 	stored.Schema = s.canonical(stored)
-	return s.subjects.RegisterSchema(subject, stored)
+	id, version, err = s.subjects.RegisterSchema(subject, stored)
+	if err == nil {
+		s.saveRegistration(subject, stored, id)
+	}
+	return id, version, err
 }
 
 // Decode returns a key or a value as JSON in one line, if its schema is known and it fits.

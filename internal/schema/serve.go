@@ -24,7 +24,7 @@ func (r *Registry) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 		return
 	}
 	if req.Method != http.MethodGet && !s.hasRoom(req.URL.Path, body) {
-		writeError(w, http.StatusInsufficientStorage, fmt.Sprintf("the registry is full: it takes %d MiB of schemas", MaxStored>>20))
+		writeFull(w)
 		return
 	}
 	req = req.Clone(req.Context())
@@ -42,17 +42,26 @@ func (r *Registry) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 
 // handle passes a request to srfake, with the canonical text of its schema.
 func (s *store) handle(req *http.Request, sent []byte) *httptest.ResponseRecorder {
+	defer s.history.lock(req)()
+	if s.history.isFull(req) {
+		response := httptest.NewRecorder()
+		writeFull(response)
+		return response
+	}
 	spell := s.canonical
 	if req.URL.Query().Get("normalize") == "true" {
 		spell = s.normalized
 	}
 	body := replaceSchema(sent, spell)
 	response := s.do(req, body)
+	if response.Code < http.StatusBadRequest {
+		s.saveRequest(req, body, response.Body.Bytes())
+	}
 	if isLookup, _ := path.Match("/subjects/*", req.URL.RawPath); isLookup && req.Method == http.MethodPost && response.Code == http.StatusNotFound {
 		// A generated class finds the file that it was generated from.
 		return s.do(req, replaceSchema(sent, s.withMaps))
 	}
-	if isRegistration, _ := path.Match("/subjects/*/versions", req.URL.RawPath); isRegistration && req.Method == http.MethodPost && response.Code == http.StatusOK {
+	if isRegistration(req) && response.Code == http.StatusOK {
 		// srfake returns only the id. Clients that name a schema in a header need its GUID, which a lookup returns.
 		req.URL.Path, req.URL.RawPath = strings.TrimSuffix(req.URL.Path, "/versions"), strings.TrimSuffix(req.URL.RawPath, "/versions")
 		if found := s.do(req, body); found.Code == http.StatusOK {
@@ -110,6 +119,10 @@ func replaceSchema(body []byte, replace func(sr.Schema) string) []byte {
 	fields["schema"], _ = json.Marshal(replace(stored))
 	body, _ = json.Marshal(fields)
 	return body
+}
+
+func writeFull(w http.ResponseWriter) {
+	writeError(w, http.StatusInsufficientStorage, fmt.Sprintf("the registry is full: it takes %d MiB of schemas", MaxStored>>20))
 }
 
 func writeError(w http.ResponseWriter, status int, message string) {
