@@ -30,6 +30,8 @@ const (
 	DoubtPassed DoubtKind = check.DoubtPassed
 	// DoubtUnacknowledged means that a client with acks=0 may have written records that left no trace.
 	DoubtUnacknowledged DoubtKind = check.DoubtUnacknowledged
+	// DoubtBeforeRestart records equal one that the broker had stored before its restart with --data.
+	DoubtBeforeRestart DoubtKind = check.DoubtBeforeRestart
 )
 
 // A Doubt is a question that the facts leave open. It fails a verdict only with Query.Strict.
@@ -76,6 +78,8 @@ var doubtTexts = []struct {
 		"input was processed twice", "--identity or --records for its output", true},
 	{DoubtEqual, "record equals", "records equal", "an earlier one: on purpose, or written twice?",
 		"equal records are duplicates", "--identity or --records", true},
+	{DoubtBeforeRestart, "record equals", "records equal", "one from before the broker's restart: on purpose, or written twice?",
+		"a record from before the restart was written again", "the records, which fencepost records prints", true},
 	{DoubtWaited, "record", "records", "waited for long while the client wrote others: written again with another value?",
 		"a record was written again with another value", "--identity or --records", true},
 	{DoubtUnheard, "record is", "records are", "stored, but the client may have given up before it learned that",

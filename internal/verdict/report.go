@@ -95,6 +95,7 @@ type Report struct {
 	final     bool // see Query
 	undecided bool // see Undecided
 	wasReset  bool // see WasReset
+	resumed   bool // see Run
 
 	missingTopics []string // see NoteMissingTopics
 }

@@ -58,6 +58,8 @@ func (r Report) String() string {
 		fmt.Fprintf(&b, "not judged: %s\n", strings.Join(r.Ignored, ", "))
 	} else if len(r.Topics) == 0 && r.wasReset {
 		b.WriteString("no batch was produced since the last reset\n")
+	} else if len(r.Topics) == 0 && r.resumed {
+		b.WriteString("no batch was produced since the start\n")
 	} else if len(r.Topics) == 0 {
 		b.WriteString(NothingProduced)
 	}

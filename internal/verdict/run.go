@@ -35,6 +35,7 @@ type Run struct {
 	Cluster  ClusterCounts
 
 	MayHaveRestarted bool // a client may have got its producer id from an earlier process at the broker's address
+	Resumed          bool // the broker began with records from before its start
 }
 
 // Observed is what the journal knows about a topic, besides the history and the log.
@@ -60,7 +61,7 @@ type Observed struct {
 
 // An OpenTransaction keeps consumers with read_committed from reading later records.
 type OpenTransaction struct {
-	ID        string
+	ID        string // "" if all its records are from before the start
 	Partition int32
 	Offset    int64 // of its first record
 	Hidden    int   // later records that are committed
@@ -82,7 +83,7 @@ func NewReport(run *Run, q Query) Report {
 		groups[g.Topic] = append(groups[g.Topic], g)
 	}
 	shares := describeShares(run.Shares, run.Log)
-	r := Report{Seed: run.Seed, Topics: []Topic{}, Cluster: run.Cluster, final: q.Final, wasReset: run.WasReset}
+	r := Report{Seed: run.Seed, Topics: []Topic{}, Cluster: run.Cluster, final: q.Final, wasReset: run.WasReset, resumed: run.Resumed}
 	ignored := func(name string) bool { return q.Topics == nil && Ignores(q.Ignore, name) }
 	for i := range run.Topics {
 		o := &run.Topics[i]
@@ -108,6 +109,9 @@ func NewReport(run *Run, q Query) Report {
 		if q.Topics == nil && !ignored(name) && len(r.Topics)+len(r.Groups) > 0 {
 			r.Notes = append(r.Notes, fmt.Sprintf("topic %s was declared, and stayed empty", text.Printable(name)))
 		}
+	}
+	if run.Resumed && len(r.Topics) > 0 {
+		r.Notes = append(r.Notes, "the verdict is only about the records since the broker's restart")
 	}
 	slices.SortStableFunc(r.Topics, func(a, b Topic) int { return cmp.Compare(a.Name, b.Name) })
 	slices.SortStableFunc(r.Groups, func(a, b Group) int { return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Topic, b.Topic)) })
@@ -151,8 +155,12 @@ func newTopic(run *Run, o *Observed, found *check.Topic, groups []*check.Group, 
 	}
 	t.note(o.Expired, "record was", "records were", ExpiredText)
 	for _, x := range o.Hiding {
-		t.Notes = append(t.Notes, fmt.Sprintf("transaction %q is open since offset %d of partition %d, and hides %s from consumers with read_committed",
-			x.ID, x.Offset, x.Partition, text.Plural(x.Hidden, "later record", "later records")))
+		name := fmt.Sprintf("transaction %q", x.ID)
+		if x.ID == "" {
+			name = "a transaction from before the start"
+		}
+		t.Notes = append(t.Notes, fmt.Sprintf("%s is open since offset %d of partition %d, and hides %s from consumers with read_committed",
+			name, x.Offset, x.Partition, text.Plural(x.Hidden, "later record", "later records")))
 	}
 	if o.DirtyReader != "" {
 		t.Notes = append(t.Notes, fmt.Sprintf("consumer %q may have read aborted records: it needs isolation.level=read_committed", o.DirtyReader))

@@ -72,6 +72,7 @@ const (
 	DoubtReadAgain      = "read_again"
 	DoubtPassed         = "passed"
 	DoubtUnacknowledged = "acks_0"
+	DoubtBeforeRestart  = "before_restart"
 )
 
 // A Result is what Check found.
@@ -164,6 +165,7 @@ func Check(h *facts.History, log facts.Log, truth Truth) Result {
 	c.checkTransactions()
 	c.checkTruth()
 	c.checkScans()
+	c.checkRestart()
 	return c.result
 }
 

@@ -20,6 +20,8 @@ type History struct {
 	Crashes []Crash
 	// Ambiguous has the inputs for which a Fetch fitted more than one group. Their events of the kinds Sent and OutOfRange may be another group's.
 	Ambiguous map[Input]bool
+	// EqualToEarlier has the stored records that equal one from before the start of the broker.
+	EqualToEarlier []EqualToEarlier
 
 	Began      time.Time
 	FirstFault time.Time // when a rule first fired, a broker crashed or a leader moved; zero for never
@@ -31,6 +33,18 @@ type History struct {
 	Settled time.Time
 	// Asked is when the verdict was asked for. Records that arrived later are not pending. Zero for none.
 	Asked time.Time
+}
+
+// EqualToEarlier is a record with the places of its two copies.
+type EqualToEarlier struct {
+	Record
+	Earlier, Later Place
+}
+
+// A Place is the base offset of a batch in a partition.
+type Place struct {
+	Partition
+	Offset int64
 }
 
 // A Crash is the end of a broker, with the fault rule or the command that caused it.

@@ -179,7 +179,7 @@ func (j *Journal) foldLocked() {
 // snapshot returns the facts so far. Later ones do not change it.
 func (h *history) snapshot() facts.History {
 	c := h.History
-	c.Deliveries, c.TxnRequests = slices.Clip(c.Deliveries), slices.Clip(c.TxnRequests)
+	c.Deliveries, c.TxnRequests, c.EqualToEarlier = slices.Clip(c.Deliveries), slices.Clip(c.TxnRequests), slices.Clip(c.EqualToEarlier)
 	c.GroupEvents, c.Reset, c.Ambiguous = slices.Clip(c.GroupEvents), maps.Clone(c.Reset), maps.Clone(c.Ambiguous)
 	return c
 }

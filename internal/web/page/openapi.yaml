@@ -991,7 +991,7 @@ components:
       type: object
       required: [kind, records, text, decided_by]
       properties:
-        kind: {type: string, enum: [equal_records, replaced, aborted, waited, unheard, read_again, passed, acks_0]}
+        kind: {type: string, enum: [equal_records, replaced, aborted, waited, unheard, read_again, passed, acks_0, before_restart]}
         records: {type: integer, minimum: 0}
         text: {type: string, description: What would make exactly_once untrue.}
         decided_by: {type: string, description: What would answer the question.}
