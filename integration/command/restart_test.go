@@ -89,13 +89,14 @@ func TestRestart(t *testing.T) {
 		b.send(franz, "f-1", nil)
 
 		b.restart("--topic", "orders", "--unknown-producer", "accept")
-		b.send(franz, "f-2", kerr.UnknownTopicID)
-		b.Find(t, &b.Stderr, `client "kgo" has an unknown cluster id and unknown topic ids, probably from before a restart of the broker: restart the client`)
 		kcat("k-2")
 		b.Find(t, &b.Stderr, `client "rdkafka" uses the unknown producer id 1000, probably from before a restart of the broker: --unknown-producer accept`)
 		b.want("wait records orders 1", 0, "")
-		b.send(b.client(), "f-3", nil)
+		b.send(b.client(), "f-2", nil)
 		b.want("events -n 1", 0, "producer 1001 epoch 0 sequence 0: accepted at offset 1")
+		// The old franz-go comes last. It sometimes sends a request with a producer id before it gives up, and the broker then skips 1001.
+		b.send(franz, "f-3", kerr.UnknownTopicID)
+		b.Find(t, &b.Stderr, `client "kgo" has an unknown cluster id and unknown topic ids, probably from before a restart of the broker: restart the client.* With --data DIR`)
 		if lines := strings.Count(b.Stderr.String(), "restart of the broker"); lines != 2 {
 			t.Errorf("got %d lines, want one for each client", lines)
 		}
