@@ -94,6 +94,9 @@ func (s session) startFailed(err error) error {
 
 // supervise runs a program that gets input, or that a fault rule may kill.
 func (s session) supervise(cmd *cobra.Command) error {
+	if cmd.Flags().Changed("data") {
+		return errSupervisedData
+	}
 	f := s.flags
 	o := f.addTo(f.program.Options)
 	o.Progress = func(p sweep.Progress) {

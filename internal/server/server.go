@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 
 	"github.com/fencepostmq/fencepost/internal/admin"
+	"github.com/fencepostmq/fencepost/internal/broker"
 	"github.com/fencepostmq/fencepost/internal/fault"
 	"github.com/fencepostmq/fencepost/internal/readback"
 	"github.com/fencepostmq/fencepost/internal/server/backend"
@@ -52,6 +53,7 @@ type Server struct {
 	Listeners func() [][]string // the same for each Listen option
 
 	stops   []func(context.Context) // of the services
+	store   broker.Store            // or nil
 	closing sync.Once
 }
 

@@ -1,0 +1,31 @@
+package server
+
+import "github.com/fencepostmq/fencepost/internal/broker"
+
+// A DataError means that the broker cannot use the folder of --data. Its text says what to do.
+type DataError struct{ Err error }
+
+func (e *DataError) Error() string { return "--data: " + e.Err.Error() }
+func (e *DataError) Unwrap() error { return e.Err }
+
+// restore gives the brokers and the journal the state of the store, if there is one.
+func (s *Server) restore() error {
+	if s.Config.OpenStore == nil {
+		return nil
+	}
+	memory, err := s.Backend.Memory("--data")
+	if err != nil {
+		return err
+	}
+	store, err := s.Config.OpenStore()
+	if err != nil {
+		return err
+	}
+	s.store = store
+	return memory.Restore(store, s.Journal.Resume)
+}
+
+func (s *Server) hasRestored(t broker.Topic) bool {
+	memory, err := s.Backend.Memory("--data")
+	return err == nil && memory.HasRestored(t)
+}
