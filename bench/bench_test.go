@@ -21,16 +21,35 @@ func TestMain(m *testing.M) {
 
 func TestBench(t *testing.T) {
 	tier.Need(t, tier.EndToEnd)
+	t.Run("against the baseline", func(t *testing.T) { checkTables(t, []string{"-short"}, workloads) })
+	t.Run("with a data folder", func(t *testing.T) {
+		checkTables(t, []string{"-short", "-data"}, dataWorkloads(goal{}), append(dataWorkloads(goal{}), restartWorkload))
+	})
+}
+
+// checkTables runs bench, which must print a table for each list of workloads, and delete its temporary files.
+func checkTables(t *testing.T, args []string, want ...[]workload) {
+	tmp := t.TempDir()
+	t.Setenv("TMPDIR", tmp)
 	var out strings.Builder
-	if err := run(t.Context(), []string{"-short"}, &out); err != nil {
+	if err := run(t.Context(), args, &out); err != nil {
 		t.Fatal(err)
 	}
-	for _, w := range workloads {
-		for _, m := range w.metrics {
-			if row := "| " + w.name + ": " + m.name + " |"; !strings.Contains(out.String(), row) {
-				t.Errorf("no row begins with %q in:\n%s", row, &out)
+	tables := strings.Split(out.String(), "\n\n")[1:]
+	if len(tables) != len(want) {
+		t.Fatalf("want %d tables in:\n%s", len(want), &out)
+	}
+	for i, table := range tables {
+		for _, w := range want[i] {
+			for _, m := range w.metrics {
+				if row := "| " + w.name + ": " + m.name + " |"; !strings.Contains(table, row) {
+					t.Errorf("no row begins with %q in:\n%s", row, table)
+				}
 			}
 		}
+	}
+	if left, err := os.ReadDir(tmp); err != nil || len(left) > 0 {
+		t.Errorf("the temporary files %v are left, error %v", left, err)
 	}
 }
 

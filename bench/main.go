@@ -8,6 +8,7 @@
 //	go run ./bench -short     takes a few seconds, to see whether everything works
 //	go run ./bench -against kfake    compares with kfake in place of the baseline
 //	go run ./bench -against FILE     compares with another build of Fencepost
+//	go run ./bench -data             compares --data with memory, and with kfake's DataDir
 //	go run ./bench -build FILE       measures this build in place of the source
 package main
 
@@ -47,6 +48,7 @@ func run(ctx context.Context, args []string, out io.Writer) error {
 	build := flags.String("build", "", "measure the Fencepost in this file, and build none")
 	only := flags.String("only", "", "measure only the workloads with this text in their name")
 	gateway := flags.Bool("gateway", false, "measure a gateway against a plain TCP relay, with Fencepost behind both")
+	data := flags.Bool("data", false, "measure Fencepost with --data against Fencepost in memory, and against kfake with DataDir")
 	short := flags.Bool("short", false, "one round with a fiftieth of the requests")
 	against := flags.String("against", "", "compare with kfake, or with the Fencepost in this file, in place of the baseline")
 	if err := flags.Parse(args); err != nil {
@@ -61,45 +63,66 @@ func run(ctx context.Context, args []string, out io.Writer) error {
 		return err
 	}
 	defer remove()
-	other, name, err := peer(ctx, *against, fencepost)
+	tables, err := chooseTables(ctx, fencepost, *against, *gateway, *data)
 	if err != nil {
 		return err
 	}
-
-	fmt.Fprintf(out, "%d rounds on %d cores of %s, %s %s/%s\n\n", *rounds, runtime.NumCPU(), processor(), runtime.Version(), runtime.GOOS, runtime.GOARCH)
-	if *gateway && *against != "" {
-		return errors.New("-gateway and -against exclude each other")
+	for i := range tables {
+		tables[i].workloads = slices.DeleteFunc(slices.Clone(tables[i].workloads), func(w workload) bool { return !strings.Contains(w.name, *only) })
 	}
-	all, starters := workloads, [2]starter{direct(fencepost), other}
-	if *gateway {
-		all, starters = gatewayWorkloads, [2]starter{viaGateway(fencepost), viaRelay(fencepost)}
-	}
-	all = slices.DeleteFunc(slices.Clone(all), func(w workload) bool { return !strings.Contains(w.name, *only) })
-	if len(all) == 0 || *rounds < 1 {
+	tables = slices.DeleteFunc(tables, func(t table) bool { return len(t.workloads) == 0 })
+	if len(tables) == 0 || *rounds < 1 {
 		return fmt.Errorf("nothing to measure in %d rounds of the workloads with %q in their name", *rounds, *only)
 	}
-	fmt.Fprintf(out, "| | Fencepost | %s | ratio | goal |\n|---|---|---|---|---|\n", name)
-	for _, w := range all {
-		w.requests /= share
-		ours, baseline := make([]sample, *rounds), make([]sample, *rounds)
-		for n := range *rounds {
-			if *gateway && w.inFlight == 1 {
-				ours[n], baseline[n], err = measureAdded(ctx, w, fencepost)
-			} else {
-				ours[n], baseline[n], err = measureRound(ctx, w, starters, n)
+
+	fmt.Fprintf(out, "%d rounds on %d cores of %s, %s %s/%s\n", *rounds, runtime.NumCPU(), processor(), runtime.Version(), runtime.GOOS, runtime.GOARCH)
+	for _, t := range tables {
+		fmt.Fprintf(out, "\n| | %s | %s | ratio | goal |\n|---|---|---|---|---|\n", t.names[0], t.names[1])
+		for _, w := range t.workloads {
+			w.requests /= share
+			ours, baseline := make([]sample, *rounds), make([]sample, *rounds)
+			for n := range *rounds {
+				if *gateway && w.inFlight == 1 {
+					ours[n], baseline[n], err = measureAdded(ctx, w, fencepost)
+				} else {
+					ours[n], baseline[n], err = measureRound(ctx, w, t.starters, n)
+				}
+				if err != nil {
+					return fmt.Errorf("%s: %w", w.name, err)
+				}
 			}
-			if err != nil {
-				return fmt.Errorf("%s: %w", w.name, err)
+			for _, m := range w.metrics {
+				if *against != "" {
+					m.goal = goal{} // the goals are about the baseline
+				}
+				m.print(out, w, ours, baseline)
 			}
-		}
-		for _, m := range w.metrics {
-			if *against != "" {
-				m.goal = goal{} // the goals are about the baseline
-			}
-			m.print(out, w, ours, baseline)
 		}
 	}
 	return nil
+}
+
+// A table compares Fencepost, which comes first, with another server.
+type table struct {
+	names     [2]string
+	starters  [2]starter
+	workloads []workload
+}
+
+// chooseTables returns the tables that the flags ask for.
+func chooseTables(ctx context.Context, fencepost []string, against string, gateway, data bool) ([]table, error) {
+	switch {
+	case gateway && against != "":
+		return nil, errors.New("-gateway and -against exclude each other")
+	case data && (gateway || against != ""):
+		return nil, errors.New("-data excludes -gateway and -against")
+	case data:
+		return dataTables(ctx, fencepost)
+	case gateway:
+		return []table{{[2]string{"Fencepost", "baseline"}, [2]starter{viaGateway(fencepost), viaRelay(fencepost)}, gatewayWorkloads}}, nil
+	}
+	other, name, err := peer(ctx, against, fencepost)
+	return []table{{[2]string{"Fencepost", name}, [2]starter{direct(fencepost), other}, workloads}}, err
 }
 
 // measureRound measures Fencepost and the other server. In every second round the other one starts first, and has the first turn.

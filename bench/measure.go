@@ -36,6 +36,7 @@ type sample struct {
 	fetchCPU    time.Duration // and while it was read from
 	memory      int           // most bytes resident in the server
 	latency     time.Duration // median
+	startTime   time.Duration // of a new process, until it has returned records
 }
 
 func (s sample) produceRate() float64      { return float64(s.bytes) / 1e6 / s.produceTime.Seconds() }
@@ -45,6 +46,7 @@ func (s sample) cpuPerBatch() float64      { return s.cpu.Seconds() * 1e6 / floa
 func (s sample) fetchCPUPerBatch() float64 { return s.fetchCPU.Seconds() * 1e6 / float64(s.batches) }
 func (s sample) memoryMB() float64         { return float64(s.memory) / 1e6 }
 func (s sample) latencyMicros() float64    { return float64(s.latency.Nanoseconds()) / 1e3 }
+func (s sample) startSeconds() float64     { return s.startTime.Seconds() }
 
 // buildFencepost builds the command, or copies a file that has it, and returns the arguments that start it.
 func buildFencepost(ctx context.Context, file string) (command []string, remove func(), err error) {
@@ -135,6 +137,9 @@ func measureBoth(ctx context.Context, w workload, starters [2]starter) (samples 
 	}
 	if w.fetch {
 		fetchCPU, err = takeTurns(&both, func(c *contender) error { return c.fetch(turn) })
+	}
+	if w.restart && err == nil {
+		err = restartBoth(ctx, &both, w)
 	}
 	for i := range both {
 		s, all := both[i].sample, slices.Concat(both[i].latencies...)

@@ -35,9 +35,9 @@ func buildKfake(ctx context.Context, path string) error {
 }
 
 // kfakeServer starts kfake with a topic.
-func kfakeServer(path string) starter {
+func kfakeServer(command ...string) starter {
 	return func(ctx context.Context, w workload) (*server, error) {
-		s, err := startProcess(ctx, path)
+		s, err := startProcess(ctx, command...)
 		if err != nil {
 			return nil, err
 		}

@@ -19,7 +19,9 @@ import (
 type server struct {
 	address string
 	pid     int
-	stop    func()
+	command []string
+	kill    func() // sends SIGKILL, and waits for the end of the process
+	stop    func() // also removes what was set up for the process
 }
 
 // A starter starts a server for a workload.
@@ -110,15 +112,15 @@ func startProcess(ctx context.Context, command ...string) (*server, error) {
 	if err := cmd.Start(); err != nil {
 		return nil, err
 	}
-	stop := func() {
+	kill := func() {
 		cmd.Process.Kill() //nolint:errcheck // it may have ended
 		cmd.Wait()         //nolint:errcheck // it was killed
 	}
 	line, err := bufio.NewReader(out).ReadString('\n')
 	address := addressPattern.FindString(line)
 	if address == "" {
-		stop()
+		kill()
 		return nil, errors.Join(fmt.Errorf("%s: no address in %q", command[0], line), err)
 	}
-	return &server{address, cmd.Process.Pid, stop}, nil
+	return &server{address: address, pid: cmd.Process.Pid, command: command, kill: kill, stop: kill}, nil
 }

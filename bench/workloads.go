@@ -15,6 +15,7 @@ type workload struct {
 	retain   int           // retention.bytes, 0 to keep everything
 	delay    time.Duration // of each request to Fencepost; with a gateway, from the gateway to Fencepost
 	fetch    bool
+	restart  bool // kill the server at the end, and start it again
 	metrics  []metric
 }
 
@@ -39,6 +40,22 @@ var workloads = []workload{
 		{"CPU µs per request", sample.cpuPerBatch, goal{}},
 	}},
 }
+
+// dataWorkloads compare the throughput of --data with that of another server.
+func dataWorkloads(throughput goal) []workload {
+	return []workload{
+		{name: "100 records of 1 kB per batch", records: 100, size: 1000, inFlight: 5, requests: 3_000, metrics: []metric{
+			{"produce, MB/s", sample.produceRate, throughput},
+		}},
+		{name: "1 record of 100 B per batch", records: 1, size: 100, inFlight: 5, requests: 20_000, metrics: []metric{
+			{"produce, batches/s", sample.batchRate, throughput},
+		}},
+	}
+}
+
+var restartWorkload = workload{name: "1 GB in the folder", records: 100, size: 1000, inFlight: 5, requests: 5_000, restart: true, metrics: []metric{
+	{"start after `kill -9`, s", sample.startSeconds, atMost(1)},
+}}
 
 // gatewayWorkloads compare a gateway with a plain TCP relay.
 var gatewayWorkloads = []workload{

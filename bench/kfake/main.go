@@ -3,6 +3,7 @@ package main
 
 import (
 	"context"
+	"flag"
 	"fmt"
 	"log"
 	"os"
@@ -12,7 +13,9 @@ import (
 )
 
 func main() {
-	cluster, err := kfake.NewCluster(kfake.NumBrokers(1))
+	data := flag.String("data", "", "keep the records in this folder, and not in memory")
+	flag.Parse()
+	cluster, err := kfake.NewCluster(kfake.NumBrokers(1), kfake.DataDir(*data))
 	if err != nil {
 		log.Fatal(err)
 	}
