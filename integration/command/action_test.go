@@ -61,8 +61,8 @@ func TestAction(t *testing.T) {
 	}
 }
 
-// TestImageTmp checks that any user can write to /tmp, because Kubernetes and docker run --user replace the user of the image.
-func TestImageTmp(t *testing.T) {
+// TestImageFolders checks that any user can write to /tmp and /data, because Kubernetes and docker run --user replace the user of the image.
+func TestImageFolders(t *testing.T) {
 	tier.Need(t, tier.EndToEnd)
 	if _, err := os.Stat("/etc/ssl/certs/ca-certificates.crt"); err != nil {
 		t.Skip("the image is built on Debian or Ubuntu")
@@ -75,11 +75,13 @@ func TestImageTmp(t *testing.T) {
 	if out, err := exec.Command("sh", "-c", script, "sh", binaries, image).CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
-	info, err := os.Stat(image + "/tmp")
-	if err != nil {
-		t.Fatal(err)
-	}
-	if want := os.ModeDir | os.ModeSticky | 0o777; info.Mode() != want {
-		t.Errorf("/tmp has the mode %v, want %v", info.Mode(), want)
+	for _, folder := range []string{"/tmp", "/data"} {
+		info, err := os.Stat(image + folder)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if want := os.ModeDir | os.ModeSticky | 0o777; info.Mode() != want {
+			t.Errorf("%s has the mode %v, want %v", folder, info.Mode(), want)
+		}
 	}
 }
