@@ -30,7 +30,7 @@ func checkRestore(t testing.TB, b *testBroker) {
 	})
 }
 
-// wantRestored compares a broker that is closed with one that has read its folder, and then with one that has read a snapshot of that.
+// wantRestored starts a new broker on the folder of b, which is closed, and compares their states. It does so again after a snapshot.
 func wantRestored(t testing.TB, b *Broker, path string) {
 	t.Helper()
 	want := describeState(b)

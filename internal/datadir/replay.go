@@ -49,7 +49,7 @@ func (d *Dir) Replay(apply func(entry []byte) error) error {
 
 func missing(name string) error { return fmt.Errorf("%s is missing: %s", name, startOver) }
 
-// replayLogs follows the logs to the one that has no end.
+// replayLogs reads the logs in their order, up to the first without an empty entry at its end.
 func (d *Dir) replayLogs(logs []int, apply func([]byte) error) error {
 	// Cut creates the next log before it ends the present one. After a kill between these steps, that log has no entries.
 	hasEntries := func(n int) bool {

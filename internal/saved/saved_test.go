@@ -50,7 +50,7 @@ func TestFoldersHaveEveryField(t *testing.T) {
 	}
 }
 
-// noteFields adds the fields within v. One that is written even if it is zero counts as set.
+// noteFields adds the fields within v. A field without omitempty always counts as set, because it is always written.
 func noteFields(v reflect.Value, isSet map[string]bool) {
 	switch v.Kind() {
 	case reflect.Pointer:

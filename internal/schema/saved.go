@@ -67,7 +67,10 @@ func isRegistration(req *http.Request) bool {
 	if len(parts) > 2 && parts[0] == "contexts" {
 		parts = parts[2:]
 	}
-	return req.Method == http.MethodPost && len(parts) == 3 && parts[0] == "subjects" && parts[2] == "versions"
+	if req.Method != http.MethodPost || len(parts) != 3 {
+		return false
+	}
+	return parts[0] == "subjects" && parts[2] == "versions"
 }
 
 // isChange reports whether a request may change the registry. Other POST requests only look a schema up, or check it.

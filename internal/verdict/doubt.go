@@ -30,7 +30,7 @@ const (
 	DoubtPassed DoubtKind = check.DoubtPassed
 	// DoubtUnacknowledged means that a client with acks=0 may have written records that left no trace.
 	DoubtUnacknowledged DoubtKind = check.DoubtUnacknowledged
-	// DoubtBeforeRestart records equal one that the broker had stored before its restart with --data.
+	// DoubtBeforeRestart records equal a record from before the broker's restart with --data.
 	DoubtBeforeRestart DoubtKind = check.DoubtBeforeRestart
 )
 
