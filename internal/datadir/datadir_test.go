@@ -138,10 +138,10 @@ func TestKillDuringAppend(t *testing.T) {
 		if size < second {
 			want, whole = nil, first
 		}
-		if size < first {
-			whole = 0
-		}
 		path := before.with(t, log1, log[:size])
+		if size < first { // the first start had not marked the folder yet
+			whole, path = 0, before.with(t, log1, log[:size], "lock", "")
+		}
 		d, entries, warning, err := start(t, path)
 		wantWarning := fmt.Sprintf("%s ended with an unfinished write of %d bytes", log1, size-whole)
 		if err != nil || !slices.Equal(entries, want) || strings.Contains(warning, wantWarning) != (size > whole) {
@@ -230,15 +230,18 @@ func TestDamage(t *testing.T) {
 		}
 	})
 	for name, tt := range map[string]struct{ path, want string }{
-		"no snapshot":           {all.with(t, snapshot2, "-"), snapshot2 + " is missing: " + startOver},
-		"no log of a snapshot":  {after.with(t, log2, "-"), log2 + " is missing"},
-		"no log in the middle":  {all.with(t, log2, "-"), log2 + " is missing"},
-		"no last log":           {all.with(t, log3, "-"), log3 + " is missing"},
-		"no first log":          {cut.with(t, log1, "-"), " is missing"},
-		"no log at all":         {before.with(t, log1, "-"), "has lost its files *.log"},
-		"bytes after the end":   {all.with(t, snapshot2, all[snapshot2]+"x"), "more follows its end"},
-		"a newer format":        {before.with(t, log1, formatPrefix+"2\n"), `the format is "2", and this release knows only 1`},
-		"another program's log": {before.with(t, log1, "started\n"), "it does not begin as a file of fencepost"},
+		"no snapshot":                  {all.with(t, snapshot2, "-"), snapshot2 + " is missing: " + startOver},
+		"no log of a snapshot":         {after.with(t, log2, "-"), log2 + " is missing"},
+		"no log in the middle":         {all.with(t, log2, "-"), log2 + " is missing"},
+		"no last log":                  {all.with(t, log3, "-"), log3 + " is missing"},
+		"no first log":                 {cut.with(t, log1, "-"), " is missing"},
+		"no log at all":                {before.with(t, log1, "-"), "has lost its files *.log"},
+		"bytes after the end":          {all.with(t, snapshot2, all[snapshot2]+"x"), "more follows its end"},
+		"a newer format":               {before.with(t, log1, formatPrefix+"2\n"), `the format is "2", and this release knows only 1`},
+		"an overwritten log":           {before.with(t, log1, "started\n"), "it does not begin as a file of fencepost"},
+		"an emptied log":               {before.with(t, log1, ""), "its content is missing"},
+		"an emptied log of a snapshot": {after.with(t, log2, ""), "its content is missing"},
+		"another program's log":        {files{"lock": "", "20260101.log": "started\n"}.with(t), "20260101.log is not a file of fencepost: name another folder"},
 	} {
 		t.Run(name, func(t *testing.T) { wantRejected(t, tt.path, tt.want) })
 	}

@@ -39,9 +39,13 @@ type damage string
 
 func (d damage) Error() string { return string(d) }
 
-const errChecksum = damage("wrong checksum")
+const (
+	errChecksum    = damage("wrong checksum")
+	errNoFirstLine = damage("its content is missing")
+	errForeign     = damage("it does not begin as a file of fencepost")
+)
 
-// errUnfinished means that a file ends within an entry, or within its first line.
+// errUnfinished means that a file ends within an entry.
 var errUnfinished = errors.New("unfinished write")
 
 // A reader reads one file.
@@ -72,11 +76,11 @@ func (r *reader) readFirstLine() error {
 		_, err = r.in.Discard(len(firstLine))
 		return err
 	case strings.HasPrefix(firstLine, string(start)):
-		return errUnfinished
+		return errNoFirstLine
 	case isOurs:
 		return fmt.Errorf("the format is %q, and this release knows only 1: use the release that wrote the folder", strings.TrimSpace(version))
 	}
-	return damage("it does not begin as a file of fencepost")
+	return errForeign
 }
 
 // next returns an entry, which is valid until the next call.

@@ -30,6 +30,9 @@ func (d *Dir) Replay(apply func(entry []byte) error) error {
 	if err != nil {
 		return cannotWrite(err)
 	}
+	if err := d.checkOwner(logs); err != nil {
+		return err
+	}
 	d.end = logEnd{first: 1, last: 1}
 	switch {
 	case len(snapshots) > 0:
@@ -45,6 +48,23 @@ func (d *Dir) Replay(apply func(entry []byte) error) error {
 		return nil
 	}
 	return d.replayLogs(logs, apply)
+}
+
+// checkOwner rejects a folder of the user whose logs have names like ours, such as 20260101.log. startOver would be bad advice there.
+func (d *Dir) checkOwner(logs []int) error {
+	if len(logs) == 0 || d.wasUsed() {
+		return nil
+	}
+	f, err := os.Open(d.name(logs[0], logSuffix))
+	if err != nil {
+		return cannotWrite(err)
+	}
+	defer f.Close()
+	r, err := newReader(f)
+	if err == nil && r.readFirstLine() == errForeign {
+		return fmt.Errorf("%s is not a file of fencepost: name another folder", f.Name())
+	}
+	return err
 }
 
 func missing(name string) error { return fmt.Errorf("%s is missing: %s", name, startOver) }
@@ -82,12 +102,16 @@ func (d *Dir) replayFile(name string, mayBeLast bool, apply func([]byte) error) 
 	if errors.Is(err, errUnfinished) {
 		err = nil
 	}
+	// Only the first start of a folder can be killed within a first line that matters. Any later log has its line before it is needed.
+	if errors.Is(err, errNoFirstLine) && name == d.name(1, logSuffix) && !d.wasUsed() {
+		err = nil
+	}
 	if err == nil && !ended && !mayBeLast {
 		err = damage("its end is missing")
 	}
 	_, isDamage := errors.AsType[damage](err)
 	switch {
-	case isDamage && mayBeLast:
+	case isDamage && mayBeLast && r.valid > 0:
 		return false, fmt.Errorf("%s is damaged at byte %d (%w): %s. To keep only the changes before the damage, cut the file to %[2]d bytes", name, r.valid, err, startOver)
 	case isDamage:
 		return false, fmt.Errorf("%s is damaged at byte %d (%w): %s", name, r.valid, err, startOver)

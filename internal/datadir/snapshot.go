@@ -28,6 +28,9 @@ func (d *Dir) Replace(snapshot func(write func(head, body []byte)) error) (size 
 	unfinished := filepath.Join(d.path, unfinishedSnapshot)
 	size, err = writeSnapshot(unfinished, snapshot)
 	if err == nil {
+		err = d.file.Sync() // the snapshot does not open without the first line of its log
+	}
+	if err == nil {
 		err = os.Rename(unfinished, d.name(d.number, snapshotSuffix))
 	}
 	if err != nil {
