@@ -122,7 +122,9 @@ func wantFormat1(t *testing.T, path string) {
 	want(t, "cluster id", b.clusterID, newClusterID(7))
 	want(t, "topics", b.Topics(), []string{consumerOffsets, transactionState, "again", "expired", "g-changelog", "moved", "open", "orders", "out", "prices"})
 	want(t, "topic id", fmt.Sprintf("%x", c.topicID("orders")), "dee53f72234d4b59bf8d998d0d704fc1")
-	want(t, "partitions", len(c.partitions("orders")), 2)
+	want(t, "partitions", c.partitions("orders"), []string{
+		"leader 1 epoch 0 replicas [1 2] isr [1 2] offline []", "leader 1 epoch 0 replicas [2 1] isr [2 1] offline []",
+	})
 	want(t, "leader", c.partitions("moved"), []string{"leader 2 epoch 1 replicas [1 2] isr [1 2] offline []"})
 	want(t, "first offset of the epoch", b.partition("moved", 0).bounds().epochs.LastStart(), 2)
 	want(t, "config of a topic", c.configValue(config.Topic("orders"), "max.message.bytes"), "5000")

@@ -16,6 +16,9 @@ import (
 // These methods apply the entries about topics and partitions for a restorer. They take no locks, because nothing else runs yet.
 
 func (b *Broker) restoreTopic(s *saved.Topic) error {
+	if len(s.Leaders) != len(s.Replicas) {
+		return errors.New("a topic lacks the leaders of its partitions")
+	}
 	configs, t := saved.Convert[string](s.Configs), b.byID[s.ID]
 	if t == nil {
 		t = &topic{name: s.Name, id: s.ID}
@@ -24,6 +27,9 @@ func (b *Broker) restoreTopic(s *saved.Topic) error {
 		b.topics[t.name], b.byID[t.id], b.byMetric[metricName(t.name)] = t, t, t.name
 	}
 	added := b.newPartitionsLocked(t, len(s.Replicas)-len(t.allPartitions()), func(n int) []int32 { return s.Replicas[n] })
+	for _, p := range added {
+		p.restoreLeader(&saved.Leader{Replicas: s.Replicas[p.number], Leader: s.Leaders[p.number]})
+	}
 	t.partitions.Store(new(slices.Concat(t.allPartitions(), added)))
 	b.partitions += len(added)
 	return b.configs.Set(config.Topic(t.name), configs)

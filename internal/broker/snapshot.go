@@ -63,7 +63,7 @@ func (b *Broker) snapshot() error {
 		size, err = s.store.Replace(func(write func(head, body []byte)) error { return state.write(ctx, write) })
 	}
 	if err != nil {
-		return fmt.Errorf("%s keeps deleted records, because a snapshot cannot be written (%w): its disk needs space for one more copy of the records", s.store.Path(), err)
+		return fmt.Errorf("%s keeps deleted records, because a snapshot cannot be written (%w): check that the folder is there, and that its disk has space for one more copy of the records", s.store.Path(), err)
 	}
 	s.overhead.Store(size - state.batchBytes)
 	return nil

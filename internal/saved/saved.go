@@ -58,6 +58,7 @@ type Topic struct {
 	ID       TopicID         `json:"id"`
 	Configs  map[string]Text `json:"configs,omitempty"`
 	Replicas [][]int32       `json:"replicas"` // by partition
+	Leaders  []int32         `json:"leaders"`  // by partition; a first replica that is down does not lead
 }
 
 // DeletedTopics is what the broker remembers of the topics that were deleted before a snapshot.

@@ -72,7 +72,7 @@ func TestRestoreRegistry(t *testing.T) {
 			r.do("POST", "/compatibility/subjects/a/versions", text)
 		}
 		if len(r.requests) != 3 {
-			t.Errorf("got %q, want three registrations", r.requests)
+			t.Errorf("got %v, want three registrations", r.requests)
 		}
 	})
 	t.Run("knows other spellings", func(t *testing.T) {
