@@ -103,6 +103,8 @@ func describeDoubts(found map[string]*check.Doubt, promise Promise) []Doubt {
 		}
 		if d.Records > 0 {
 			sentence = text.Plural(d.Records, t.one, t.many) + " " + sentence
+		} else if d.Resumed {
+			sentence = "a transaction failed across the broker's restart, and its consumer group went on"
 		} else if t.kind == DoubtAborted {
 			sentence = "a transaction failed before its first record, and its consumer group went on"
 		}

@@ -111,12 +111,12 @@ func (r *Report) WasReset() bool { return r.wasReset }
 
 // Produced reports whether any batch reached the broker.
 func (r *Report) Produced() bool {
-	return slices.ContainsFunc(r.Topics, func(t Topic) bool { return t.Counts != Counts{} })
+	return slices.ContainsFunc(r.Topics, func(t Topic) bool { return t.Counts != Counts{} || t.finished })
 }
 
 // Stored reports whether any topic has a record that was not aborted, or an expected number of records.
 func (r *Report) Stored() bool {
-	return slices.ContainsFunc(r.Topics, func(t Topic) bool { return t.Counts.Records > t.Counts.Aborted || t.Expected != nil })
+	return slices.ContainsFunc(r.Topics, func(t Topic) bool { return t.Counts.Records > t.Counts.Aborted || t.Expected != nil || t.finished })
 }
 
 // OnlyConsumed reports whether no batch arrived, and a consumer group was sent records. That is a valid run.
@@ -155,6 +155,7 @@ type Topic struct {
 
 	severalPartitions bool   // the topic has several partitions
 	read              bool   // by a consumer group
+	finished          bool   // see Observed
 	extra             int    // stored copies beyond the first of each record
 	certainExtra      int    // of extra, those that are certainly duplicates
 	committed         uint64 // records that are compared with Expected

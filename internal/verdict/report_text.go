@@ -124,6 +124,7 @@ func (t *Topic) headline() (line string, hasDoubts bool) {
 		return "is pending: not everything could be judged", false
 	case t.State == Pending:
 		return "is pending: a client may still send " + text.Plural(t.Pending, "record", "records"), false
+	case t.finished: // it has records, although the counts may show none
 	case t.Counts.Batches == 0 && t.read:
 		return "is " + promise + doubts + ": it was only read", true
 	case t.Counts.Batches == 0:

@@ -35,7 +35,6 @@ type Run struct {
 	Cluster  ClusterCounts
 
 	MayHaveRestarted bool // a client may have got its producer id from an earlier process at the broker's address
-	Resumed          bool // the broker began with records from before its start
 }
 
 // Observed is what the journal knows about a topic, besides the history and the log.
@@ -54,6 +53,9 @@ type Observed struct {
 	DirtyReader       string  // the client id of a consumer that was sent aborted records, "" for none
 	Hiding            []OpenTransaction
 	Unscanned         string // why not all records were compared by their identity, "" if they were
+
+	Finished          bool // a client has finished a write from before the broker's start, by a retry or a commit
+	UncomparedEarlier int  // records from before the start that later ones were not compared with
 
 	Unstored      []Reported // records that the program has reported as written, and that the log lacks
 	UnstoredError error      // why the log could not be searched for them, or nil
@@ -83,7 +85,7 @@ func NewReport(run *Run, q Query) Report {
 		groups[g.Topic] = append(groups[g.Topic], g)
 	}
 	shares := describeShares(run.Shares, run.Log)
-	r := Report{Seed: run.Seed, Topics: []Topic{}, Cluster: run.Cluster, final: q.Final, wasReset: run.WasReset, resumed: run.Resumed}
+	r := Report{Seed: run.Seed, Topics: []Topic{}, Cluster: run.Cluster, final: q.Final, wasReset: run.WasReset, resumed: run.History.Resumed}
 	ignored := func(name string) bool { return q.Topics == nil && Ignores(q.Ignore, name) }
 	for i := range run.Topics {
 		o := &run.Topics[i]
@@ -110,7 +112,7 @@ func NewReport(run *Run, q Query) Report {
 			r.Notes = append(r.Notes, fmt.Sprintf("topic %s was declared, and stayed empty", text.Printable(name)))
 		}
 	}
-	if run.Resumed && len(r.Topics) > 0 {
+	if run.History.Resumed && len(r.Topics) > 0 {
 		r.Notes = append(r.Notes, "the verdict is only about the records since the broker's restart")
 	}
 	slices.SortStableFunc(r.Topics, func(a, b Topic) int { return cmp.Compare(a.Name, b.Name) })
@@ -138,7 +140,7 @@ func newTopic(run *Run, o *Observed, found *check.Topic, groups []*check.Group, 
 		Name: o.Name, Deleted: o.Deleted, Seed: run.Seed, Counts: o.Counts, Expected: o.Expected, Pending: found.Pending + o.InFlight,
 		Totals: map[Kind]int{}, Findings: []Finding{}, Doubts: describeDoubts(found.Doubts, promise),
 		severalPartitions: o.SeveralPartitions, promise: promise, final: q.Final, strict: q.Strict,
-		committed: uint64(run.Log.Visible[o.Topic]), read: len(groups) > 0,
+		committed: uint64(run.Log.Visible[o.Topic]), read: len(groups) > 0, finished: o.Finished,
 	}
 	t.addFindings(found, groups, run.MayHaveRestarted)
 	t.addUnstored(o.Unstored)
@@ -170,6 +172,9 @@ func newTopic(run *Run, o *Observed, found *check.Topic, groups []*check.Group, 
 	}
 	if o.Uncompared > 0 {
 		t.Limits = append(t.Limits, text.Plural(o.Uncompared, "acknowledged record was", "acknowledged records were")+" not compared with later ones, because there were too many: --identity compares them")
+	}
+	if o.UncomparedEarlier > 0 {
+		t.Limits = append(t.Limits, text.Plural(o.UncomparedEarlier, "older record", "older records")+" from before the broker's restart may have been written again: only the last ones were compared")
 	}
 	if found.Unreadable != "" {
 		t.undecided = true

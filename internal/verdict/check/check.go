@@ -132,6 +132,7 @@ type Doubt struct {
 	Example   *facts.Record // nil for none
 	Group     string        // for DoubtReadAgain and DoubtPassed
 	Ambiguous bool          // see Group
+	Resumed   bool          // for DoubtAborted: the transaction may have had records before the broker's start
 }
 
 // A checker has the arguments of Check, and what it has derived from them.

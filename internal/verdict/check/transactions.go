@@ -39,6 +39,7 @@ type Transaction struct {
 	fate     facts.Fate    // as far as the requests show it
 	disowned bool          // after the request to commit, the client asked to abort or started again
 	readBack bool          // OffsetFetch showed the client its offsets
+	resumed  bool          // it may have begun before the broker's start, and have records that the history lacks
 	redone   bool          // a later transaction asked to commit the same offsets
 }
 
@@ -68,6 +69,7 @@ type coordinator struct {
 	current map[facts.Producer]*Transaction
 	active  []*Transaction                     // the last ones of each producer since the last InitProducerId
 	slowEnd map[facts.Producer]*facts.Exchange // the EndTxn request that was answered last
+	seen    bool                               // the history has an earlier transaction or InitProducerId
 }
 
 // findTransactions groups the batches and the requests of each transactional id.
@@ -121,7 +123,8 @@ func (c *checker) join(k *coordinator, id string, p facts.Producer, e *facts.Exc
 	if x != nil && (ends || x.State == Open || x.State == Fenced) {
 		return x
 	}
-	x = &Transaction{ID: id, Began: e.Arrived, fate: facts.Undecided}
+	x = &Transaction{ID: id, Began: e.Arrived, fate: facts.Undecided, resumed: c.Resumed && !k.seen}
+	k.seen = true
 	if slow := k.slowEnd[p]; slow != nil && slow.Responded.After(e.Arrived) {
 		x.Delayed = slow
 	}
@@ -142,7 +145,7 @@ func (k *coordinator) initialize(r *facts.TxnRequest) {
 		}
 	}
 	if r.Done {
-		k.active = nil
+		k.active, k.seen = nil, true
 	}
 }
 
@@ -243,9 +246,10 @@ func (c *checker) checkTransactions() {
 	}
 	farthest := map[facts.Input]int64{}
 	for _, x := range c.txns {
-		if len(x.batches) == 0 && x.troubled() && x.State != Committed && c.wentOn(x) {
+		if len(x.batches) == 0 && x.troubled() && x.State != Committed && c.wentOn(x) && !c.isInputSentAgain(x) {
 			for name := range written[x.ID] {
-				c.topic(name).doubt(DoubtAborted, 0, nil)
+				d := c.topic(name).doubt(DoubtAborted, 0, nil)
+				d.Resumed = d.Resumed || x.resumed
 			}
 		}
 		if x.fate != facts.Visible {

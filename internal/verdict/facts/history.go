@@ -24,6 +24,7 @@ type History struct {
 	EqualToEarlier []EqualToEarlier
 
 	Began      time.Time
+	Resumed    bool      // the broker began with records from before its start
 	FirstFault time.Time // when a rule first fired, a broker crashed or a leader moved; zero for never
 	Incomplete bool      // later deliveries and requests are missing, because there were too many
 

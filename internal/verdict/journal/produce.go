@@ -269,7 +269,7 @@ func (d *deliveries) recordLocked(b *wire.Batch, e *Event, hasTime bool) *hashed
 	if b.Err != nil || e.Result.Outcome == Unknown || s.history.Incomplete {
 		return nil
 	}
-	if !s.mayEqualTail(p, b, stored.From) && d.addToRunLocked(p, b, e) {
+	if d.addToRunLocked(p, b, e) {
 		return nil
 	}
 	q := &hashedBatch{Delivery: d.deliveryOf(p, b, e), batch: b, ledger: p.ledger, mayDiffer: mayDiffer}

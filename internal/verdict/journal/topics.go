@@ -29,6 +29,7 @@ type topic struct {
 	expired    int                // stored records that were older than retention.ms when they arrived
 
 	severalPartitions, severalConnections, transactional bool
+	committedEarlier                                     bool             // a transaction with records from before the start was committed, see Resume
 	thinned                                              bool             // by a DeleteRecords request, or by compaction in the brokers in memory
 	trimmed                                              verdict.Contents // see BeforeTrim
 }
