@@ -95,6 +95,10 @@ func TestRestart(t *testing.T) {
 		b.send(b.client(), "f-2", nil)
 		b.want("events -n 1", 0, "producer 1001 epoch 0 sequence 0: accepted at offset 1")
 		// The old franz-go comes last. It sometimes sends a request with a producer id before it gives up, and the broker then skips 1001.
+		// It shows its cluster id only to broker 1. If it reconnects to its seed first, it gives up without showing any old id.
+		for range 2 { // the first request may only find its connection closed
+			franz.Broker(1).Request(t.Context(), kmsg.NewPtrMetadataRequest())
+		}
 		b.send(franz, "f-3", kerr.UnknownTopicID)
 		b.Find(t, &b.Stderr, `client "kgo" has an unknown cluster id and unknown topic ids, probably from before a restart of the broker: restart the client.* With --data DIR`)
 		if lines := strings.Count(b.Stderr.String(), "restart of the broker"); lines != 2 {
