@@ -349,15 +349,21 @@ func TestProduceTxnDecompressesWithoutLock(t *testing.T) {
 	req := c.produceRequest(12, -1, partitionBatch{"orders", 0, batch})
 	req.TransactionID = kmsg.StringPtr("tx")
 	produced := make(chan error)
-	go func() {
+	produce := func() {
 		_, err := c.roundTrip(req)
 		produced <- err
-	}()
+	}
+	go produce()
+	const minSamples = 20 // a busy machine may leave time for only one during a request
 	for free, locked := 0, 0; ; {
 		select {
 		case err := <-produced:
 			if err != nil {
 				t.Fatal(err)
+			}
+			if free+locked < minSamples {
+				go produce() // a retry is decompressed, too
+				continue
 			}
 			want(t, "records", c.endOffset("orders", 0), 1)
 			if locked > free {
