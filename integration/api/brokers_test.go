@@ -309,10 +309,20 @@ func commitOffsets(t testing.TB, cl *kgo.Client) {
 		if err := cl.CommitMarkedOffsets(t.Context()); err != nil {
 			t.Fatal(err)
 		}
-		if err := cl.CommitUncommittedOffsets(t.Context()); err != nil {
+		err := cl.CommitUncommittedOffsets(t.Context())
+		// franz-go gives up if it asks a broker that is down for the coordinator, and its next choice is that broker again.
+		for isDialError(err) {
+			err = cl.CommitUncommittedOffsets(t.Context())
+		}
+		if err != nil {
 			t.Fatal(err)
 		}
 	}
+}
+
+func isDialError(err error) bool {
+	op, ok := errors.AsType[*net.OpError](err)
+	return ok && op.Op == "dial"
 }
 
 func TestClusterInVerdict(t *testing.T) {
