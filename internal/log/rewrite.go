@@ -61,10 +61,7 @@ func batchesIn(buf []byte) iter.Seq[[]byte] {
 type Replacement struct{ log Log }
 
 // Add copies a batch with the offsets and the leader epoch of its header. It must follow the batch that was added before.
-func (r *Replacement) Add(batch []byte) {
-	h := batchHeader(batch)
-	r.log.segmentFor(len(batch)).append(batch, h.baseOffset(), h.leaderEpoch())
-}
+func (r *Replacement) Add(batch []byte) { r.log.Put(batch) }
 
 // Replace replaces the batches before offset end, which must not be inside a batch or above End. Start and End stay, and what was
 // trimmed meanwhile stays removed. r must not be used again.
