@@ -232,6 +232,17 @@ func (c *topicChecker) uncommitted(s *Send) (kind string, guess bool, doubt stri
 	return "", false, DoubtAborted
 }
 
+// mayHaveDroppedInput reports whether a transaction without batches has failed, and its group went on without it.
+func (c *checker) mayHaveDroppedInput(x *Transaction) bool {
+	if len(x.batches) > 0 {
+		return false // uncommitted judges its records
+	}
+	if !x.troubled() || x.State == Committed {
+		return false // it has not failed
+	}
+	return c.wentOn(x) && !c.isInputSentAgain(x)
+}
+
 // checkTransactions adds the doubts that no record shows: a transaction that failed before its first record while its group went on, and
 // one that committed records for input that had been committed before.
 func (c *checker) checkTransactions() {
@@ -246,7 +257,7 @@ func (c *checker) checkTransactions() {
 	}
 	farthest := map[facts.Input]int64{}
 	for _, x := range c.txns {
-		if len(x.batches) == 0 && x.troubled() && x.State != Committed && c.wentOn(x) && !c.isInputSentAgain(x) {
+		if c.mayHaveDroppedInput(x) {
 			for name := range written[x.ID] {
 				d := c.topic(name).doubt(DoubtAborted, 0, nil)
 				d.Resumed = d.Resumed || x.resumed
