@@ -131,7 +131,8 @@ type field struct {
 }
 
 // mapping decodes a mapping with these keys. A key without a value counts as missing.
-func (d *decoder) mapping(n ast.Node, fields ...field) {
+// prefix is what migrations have before these keys, such as "sweep.".
+func (d *decoder) mapping(n ast.Node, prefix string, fields ...field) {
 	var keys []string
 	for _, f := range fields {
 		keys = append(keys, f.key)
@@ -143,10 +144,17 @@ func (d *decoder) mapping(n ast.Node, fields ...field) {
 	}
 	for _, pair := range m.Values {
 		t := pair.Key.GetToken()
-		i := slices.Index(keys, t.Value)
+		key := migratedKey(prefix + t.Value)
+		if key == "" && t.Value != "" {
+			if value := d.resolve(pair.Value); value != nil {
+				d.oneOrList(value, func(ast.Node) {}) // another key may use its anchors
+			}
+			continue
+		}
+		i := slices.Index(keys, strings.TrimPrefix(key, prefix))
 		if i < 0 {
 			d.errorAt(t, fmt.Sprintf("unknown key %q: want %s%s", t.Value, text.JoinOr(keys), didYouMean(text.Suggest(t.Value, keys))))
-		} else if value := d.resolve(pair.Value); value != nil {
+		} else if value := d.migratedValue(key, d.resolve(pair.Value)); value != nil {
 			fields[i].decode(value)
 		}
 	}
@@ -205,7 +213,7 @@ func (d *decoder) scenario(n ast.Node) *Scenario {
 	if n = d.resolve(n); n == nil {
 		return s
 	}
-	d.mapping(n,
+	d.mapping(n, "",
 		field{"seed", func(n ast.Node) { s.Seed = new(d.integer(n, 0, math.MaxUint64)) }},
 		field{"brokers", func(n ast.Node) { s.Brokers = int(d.integer(n, cluster.FirstNode, cluster.MaxBrokers)) }},
 		field{"topics", func(n ast.Node) {
@@ -230,7 +238,7 @@ func (d *decoder) scenario(n ast.Node) *Scenario {
 		}},
 		field{"registry", func(n ast.Node) { s.Registry = d.boolean(n) }},
 		field{"strict", func(n ast.Node) { s.Strict = d.boolean(n) }},
-		field{"unknown-producer", func(n ast.Node) { s.UnknownProducer = d.unknownProducer(n) }},
+		field{"unknown-producer", func(n ast.Node) { s.UnknownProducer = d.oneOf(n, RejectUnknown, AcceptUnknown) }},
 		field{"kafka-version", func(n ast.Node) { s.KafkaVersion = d.oneOf(n, "4.4", "3.9") }},
 		field{"partitioner", func(n ast.Node) { s.Partitioner = d.oneOf(n, "murmur2", "crc32") }},
 		field{"sweep", func(n ast.Node) { s.Sweep = d.sweep(n) }},
@@ -254,7 +262,7 @@ func (d *decoder) topic(n ast.Node, names map[string]bool) (t Topic) {
 		d.errorAt(start(n), "a space after the colon: want NAME:PARTITIONS"+didYouMean(meant))
 		return t
 	} else {
-		d.mapping(n,
+		d.mapping(n, "topics.",
 			field{"name", func(n ast.Node) { t.Name, _ = scalar(n) }},
 			field{"partitions", func(n ast.Node) { t.Partitions = int(d.integer(n, 1, MaxPartitions)) }},
 			field{"configs", func(n ast.Node) { t.Configs = d.configs(n) }},

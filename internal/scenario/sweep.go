@@ -39,7 +39,7 @@ func (d *decoder) sweep(n ast.Node) Sweep {
 	for _, flag := range new(flagtable.Values).Flags() {
 		fields = append(fields, field{flag.Name, func(n ast.Node) { d.flag(n, &flag, s) }})
 	}
-	d.mapping(n, fields...)
+	d.mapping(n, "sweep.", fields...)
 	return s
 }
 

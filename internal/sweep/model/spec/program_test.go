@@ -6,7 +6,7 @@ import (
 )
 
 func TestInvalidResponses(t *testing.T) {
-	const file = "../../testdata/report-format1.json"
+	const file = "../../report/result/testdata/report-format1.json"
 	for entries, want := range map[string]string{
 		"API": "want NAME=FILE", "CACHE=" + file: "needs --dependency CACHE with an http URL", "API=missing.json": "missing.json",
 		"API=" + file + " API=" + file: "given twice",

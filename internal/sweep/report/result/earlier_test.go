@@ -12,7 +12,7 @@ import (
 
 // TestReleasedReport reads a report that commit d36e6622 has written.
 func TestReleasedReport(t *testing.T) {
-	r, err := ReadEarlier("../../testdata/report-format1.json")
+	r, err := ReadEarlier("testdata/report-format1.json")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -24,7 +24,7 @@ func TestReleasedReport(t *testing.T) {
 	for _, c := range r.Cells {
 		plan = append(plan, c.Name())
 	}
-	now, _ := ReadEarlier("../../testdata/report-format1.json")
+	now, _ := ReadEarlier("testdata/report-format1.json")
 	now.Changes = now.changesSince(r, "", plan, true)
 	now.Summarize()
 	if c := now.Changes; c.InputChanged || len(c.Bugs) != 2 || c.Of(want[0]).Status != StillThere || c.Of(want[1]).Status != StillThere || c.Count(StillThere) != len(now.Findings) {
@@ -41,7 +41,7 @@ func TestReleasedReport(t *testing.T) {
 }
 
 func TestReportAsSaved(t *testing.T) {
-	released, err := os.ReadFile("../../testdata/report-format1.json")
+	released, err := os.ReadFile("testdata/report-format1.json")
 	if err != nil {
 		t.Fatal(err)
 	}

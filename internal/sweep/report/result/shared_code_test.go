@@ -147,7 +147,7 @@ func TestKnownBugInOtherFinding(t *testing.T) {
 
 func readTwoLosses(t *testing.T) *Result {
 	t.Helper()
-	file, err := os.Open("../../testdata/report-two-losses.json.gz")
+	file, err := os.Open("testdata/report-two-losses.json.gz")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,0 +1,67 @@
+package scenario
+
+import (
+	"slices"
+
+	"github.com/goccy/go-yaml/ast"
+)
+
+// migrations has each key and value that a stored file may have, and that today's flags lack. They apply in this order.
+//
+// Errors and the JSON schema do not list them. So an editor marks such a line, while the file still opens.
+var migrations = []migration{
+	{key: "unknown-producer", value: "refuse", to: RejectUnknown},
+}
+
+// A migration renames or drops a key, or one value of a key:
+//
+//	{key: "sweep.old"}                               drops the key
+//	{key: "sweep.old", to: "sweep.new"}              renames it, within its mapping
+//	{key: "sweep.forbid", value: "old"}              drops the value, also from a list
+//	{key: "sweep.forbid", value: "old", to: "new"}   renames it
+type migration struct{ key, value, to string }
+
+// migratedKey returns today's name of a key, or "" if the key is dropped.
+func migratedKey(key string) string {
+	for _, m := range migrations {
+		if m.key == key && m.value == "" {
+			key = m.to
+		}
+	}
+	return key
+}
+
+// migratedValue returns the value of a key as it is written today, or nil if it is dropped.
+// It changes no node, because an alias may use the same one for another key.
+func (d *decoder) migratedValue(key string, n ast.Node) ast.Node {
+	if !slices.ContainsFunc(migrations, func(m migration) bool { return m.key == key && m.value != "" }) {
+		return n
+	}
+	list, ok := n.(*ast.SequenceNode)
+	if !ok {
+		return migratedScalar(key, n)
+	}
+	migrated := ast.Sequence(list.Start, list.IsFlowStyle)
+	for _, item := range list.Values {
+		if item = migratedScalar(key, d.resolve(item)); item != nil {
+			migrated.Values = append(migrated.Values, item)
+		}
+	}
+	return migrated
+}
+
+func migratedScalar(key string, n ast.Node) ast.Node {
+	for _, m := range migrations {
+		value, _ := scalar(n)
+		if m.key != key || m.value == "" || m.value != value {
+			continue
+		}
+		if m.to == "" {
+			return nil
+		}
+		renamed := n.GetToken().Clone()
+		renamed.Value = m.to
+		n = ast.String(renamed)
+	}
+	return n
+}
