@@ -28,16 +28,9 @@ func Register(files fs.FS) { embedded = Manual{files} }
 func Embedded() Manual { return embedded }
 
 // Read returns a page such as clients, clients.md or docs/clients.md, or a section such as clients#java.
-// Without a name it returns the list of pages. For a name of an earlier release it returns the successor,
-// and for a section that was dropped it returns the whole page.
+// Without a name it returns the list of pages.
 func (m Manual) Read(reference string) (string, error) {
 	name, anchor, _ := strings.Cut(reference, "#")
-	if next, isMoved := successor(name, anchor); isMoved {
-		return m.Read(next)
-	}
-	if pointer, isOutside := outside[typedName(name)]; isOutside {
-		return pointer, nil
-	}
 	name, err := m.find(name)
 	if err != nil {
 		return "", err
@@ -50,15 +43,11 @@ func (m Manual) Read(reference string) (string, error) {
 	if anchor == "" {
 		return render(name, lines), nil
 	}
-	anchor = strings.ToLower(anchor)
-	part, err := section(lines, anchor)
-	if err == nil {
-		return render(name, part), nil
+	part, err := section(lines, strings.ToLower(anchor))
+	if err != nil {
+		return "", fmt.Errorf("page %s: %w", name, err)
 	}
-	if wasReleased(name, anchor) {
-		return render(name, lines), nil
-	}
-	return "", fmt.Errorf("page %s: %w", name, err)
+	return render(name, part), nil
 }
 
 // find returns the name of a page's file, without the directory and the extension.
@@ -81,7 +70,7 @@ func (m Manual) find(name string) (string, error) {
 	if found := text.Suggest(want, names); found != "" {
 		return "", fmt.Errorf("unknown page %q; did you mean %q?", name, found)
 	}
-	return "", fmt.Errorf("unknown page %q", name)
+	return "", fmt.Errorf("unknown page %q: want %s", name, text.JoinOr(names))
 }
 
 // typedName returns the name of a page that a user has typed, perhaps as a path.

@@ -35,7 +35,7 @@ func TestRead(t *testing.T) {
 				"c (https://github.com/fencepostmq/fencepost/blob/main/CHANGELOG.md#x), d (https://example.com/e.md)\n",
 
 			"cleints":               `unknown page "cleints"; did you mean "clients"?`,
-			"../go.mod":             `unknown page "../go.mod"`,
+			"../go.mod":             `unknown page "../go.mod": want README, clients or links`,
 			"clients#sane":          `page clients: unknown section "sane"; did you mean "same"?`,
 			"clients#not-a-heading": `page clients: unknown section "not-a-heading": want clients, the---flag-v2, same or same-1`,
 		} {
