@@ -15,7 +15,7 @@ const contentPolicy = "default-src 'none'; script-src 'self'; style-src 'self'; 
 
 // secure sets security headers and rejects requests that pages of other sites send through a
 // browser on this machine.
-func secure(next http.Handler) http.Handler {
+func (s *Server) secure(next http.Handler) http.Handler {
 	crossOrigin := http.NewCrossOriginProtection()
 	crossOrigin.SetDenyHandler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		(&Error{
@@ -34,7 +34,7 @@ func secure(next http.Handler) http.Handler {
 		h.Set("Cross-Origin-Opener-Policy", "same-origin")
 		h.Set("Cross-Origin-Resource-Policy", "same-origin")
 		h.Set("Cache-Control", "no-store")
-		if err := checkHost(r); err != nil {
+		if err := s.checkHost(r); err != nil {
 			err.write(w)
 			return
 		}
@@ -42,26 +42,55 @@ func secure(next http.Handler) http.Handler {
 	})
 }
 
-// checkHost rejects a foreign host name on a loopback listener. Otherwise another site could point its
-// name to 127.0.0.1, and the browser would treat this server as that site (DNS rebinding).
-func checkHost(r *http.Request) *Error {
-	if !isLoopback(listenerAddr(r)) || isLoopback(r.Host) {
+// checkHost rejects a foreign host name. Otherwise another site could point its name to this server's
+// address, and the browser would treat this server as that site (DNS rebinding).
+func (s *Server) checkHost(r *http.Request) *Error {
+	if isLoopback(r.Host) {
+		return nil
+	}
+	if isLoopback(listenerAddr(r)) {
+		return &Error{
+			Status:  http.StatusForbidden,
+			Message: fmt.Sprintf("invalid host %q, because this server listens on a loopback address", r.Host),
+			Want:    "localhost, 127.0.0.1 or [::1]",
+		}
+	}
+	host := hostOf(r.Host)
+	if takesAnyHost(r) || isPrivateHost(host) || s.o.Advertises(host) {
 		return nil
 	}
 	return &Error{
 		Status:  http.StatusForbidden,
-		Message: fmt.Sprintf("invalid host %q, because this server listens on a loopback address", r.Host),
-		Want:    "localhost, 127.0.0.1 or [::1]",
+		Message: fmt.Sprintf("invalid host %q, because another site could point such a name to this server", r.Host),
+		Want:    fmt.Sprintf("an IP address, or a name without a dot or under .internal; or let the broker advertise the name, as with --listen 0.0.0.0:9092=%s:9092", host),
 	}
+}
+
+func takesAnyHost(r *http.Request) bool {
+	if r.Method == http.MethodPost && r.URL.Path == "/advertise" {
+		// Only this request tells a container the name of a remote Docker host. A browser sends Origin with every POST.
+		return r.Header.Get("Origin") == ""
+	}
+	return r.URL.Path == "/healthz"
+}
+
+// isPrivateHost reports whether nobody can register a host in the public DNS.
+func isPrivateHost(host string) bool {
+	_, err := netip.ParseAddr(host)
+	return err == nil || !strings.Contains(host, ".") || strings.HasSuffix(host, ".internal")
+}
+
+// hostOf returns the host of a HOST or HOST:PORT, in lower case.
+func hostOf(address string) string {
+	if host, _, err := net.SplitHostPort(address); err == nil {
+		address = host
+	}
+	return strings.ToLower(strings.Trim(address, "[]"))
 }
 
 // isLoopback reports whether a HOST or HOST:PORT is always this machine.
 func isLoopback(address string) bool {
-	host := address
-	if h, _, err := net.SplitHostPort(address); err == nil {
-		host = h
-	}
-	host = strings.ToLower(strings.Trim(host, "[]"))
+	host := hostOf(address)
 	if host == "localhost" || strings.HasSuffix(host, ".localhost") {
 		return true
 	}

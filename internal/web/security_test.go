@@ -16,6 +16,12 @@ func TestSecurity(t *testing.T) {
 			Want:    "localhost, 127.0.0.1 or [::1]",
 		}
 	}
+	publicName := func(host, port string) *Error {
+		return &Error{
+			Message: `invalid host "` + host + port + `", because another site could point such a name to this server`,
+			Want:    "an IP address, or a name without a dot or under .internal; or let the broker advertise the name, as with --listen 0.0.0.0:9092=" + host + ":9092",
+		}
+	}
 	foreignOrigin := func(origin, host string) *Error {
 		return &Error{
 			Message: `the request comes from a page of another site: "` + origin + `"`,
@@ -37,8 +43,17 @@ func TestSecurity(t *testing.T) {
 		{"foreign name that begins with localhost", loopback, "localhost.evil.example", "", foreignHost("localhost.evil.example")},
 		{"another address", loopback, "10.0.0.5:9644", "", foreignHost("10.0.0.5:9644")},
 		{"no host", loopback, "", "", foreignHost("")},
-		{"any name on a public listener", public, "fencepost:9644", "", nil},
-		{"any name on a listener for all addresses", "[::]:9644", "fencepost:9644", "", nil},
+		{"advertised name on a loopback listener", loopback, "broker.example", "", foreignHost("broker.example")},
+		{"name without a dot", public, "fencepost:9644", "", nil},
+		{"name without a dot on a listener for all addresses", "[::]:9644", "fencepost:9644", "", nil},
+		{"any address", public, "192.0.2.7:9644", "", nil},
+		{"any IPv6 address", public, "[::ffff:192.0.2.7]:9644", "", nil},
+		{"name under internal", public, "Host.Docker.Internal:9644", "", nil},
+		{"name below localhost on a public listener", public, "fencepost.localhost", "", nil},
+		{"advertised name", public, "Broker.example:9644", "", nil},
+		{"public name", public, "evil.example:9644", "", publicName("evil.example", ":9644")},
+		{"public name with internal in it", public, "a.internal.example", "", publicName("a.internal.example", "")},
+		{"public name that begins with an address", public, "10.0.0.5.example", "", publicName("10.0.0.5.example", "")},
 
 		{"own page", loopback, "localhost:9644", "http://localhost:9644", nil},
 		{"own page behind a TLS proxy", public, "broker.example", "https://broker.example", nil},
@@ -51,6 +66,7 @@ func TestSecurity(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			h := newHarness(t)
+			h.server.o.Advertises = func(host string) bool { return host == "broker.example" }
 			listener, err := net.ResolveTCPAddr("tcp", c.listener)
 			if err != nil {
 				t.Fatal(err)

@@ -72,6 +72,7 @@ type Options struct {
 	Connections func() (open, opened int64)                       // of Kafka clients; may be nil
 	Rebalance   func(group string) error                          // fails if the consumer group has no members
 	Advertise   func(address string) error                        // changes the address that Kafka clients get
+	Advertises  func(host string) bool                            // reports whether Kafka clients get this host
 	HasPassword func(user, password string) bool                  // nil if clients need not authenticate
 	SetUser     func(name, password string)                       // changes the password of a Kafka user
 	RemoveUser  func(name string) error
@@ -109,15 +110,15 @@ func New(o Options) *Server {
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	s.metrics = newMetrics(&s.o)
 	router := sync.OnceValue(func() http.Handler { return newRouter(s.routes()) }) // Kafka clients need not wait for it
-	s.handler = secure(s.authenticate(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { router().ServeHTTP(w, r) })))
+	s.handler = s.secure(s.authenticate(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { router().ServeHTTP(w, r) })))
 	s.http = newHTTPServer(s.handler, o.Log)
 	return s
 }
 
-// NewFor returns a server for another handler, with the limits and the access rules of the API. See Options for hasPassword.
-func NewFor(h http.Handler, hasPassword func(user, password string) bool, log *zap.Logger) *Server {
-	s := &Server{o: Options{HasPassword: hasPassword}, cancel: func() {}}
-	s.http = newHTTPServer(secure(s.authenticate(h)), log)
+// NewFor returns a server for another handler, with the limits and the access rules of the API. Of the options, it uses Advertises, HasPassword and Log.
+func NewFor(h http.Handler, o Options) *Server {
+	s := &Server{o: o, cancel: func() {}}
+	s.http = newHTTPServer(s.secure(s.authenticate(h)), o.Log)
 	return s
 }
 

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"net"
 	"slices"
+	"strings"
 
 	"github.com/fencepostmq/fencepost/internal/wire"
 	"go.uber.org/zap"
@@ -140,6 +141,13 @@ func (h *Host) Advertise(host string, number int32) error {
 		}
 	}
 	return h.issueCertificate()
+}
+
+// Advertises reports whether a listener gives this host to its clients.
+func (h *Host) Advertises(host string) bool {
+	h.lifecycle.Lock()
+	defer h.lifecycle.Unlock()
+	return slices.ContainsFunc(h.allPorts(), func(p *port) bool { return strings.EqualFold(p.advertised.Host, host) })
 }
 
 // portsOf returns the ports of a broker, one for each Address.
