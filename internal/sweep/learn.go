@@ -6,7 +6,6 @@ import (
 	"errors"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
-	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/play/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
@@ -86,13 +85,6 @@ func (s *session) tryArchives(ctx context.Context, without *baseline.Baseline) (
 // calibrate runs the program without faults, and chooses how its input is fed.
 func (s *session) calibrate(ctx context.Context) (*baseline.Baseline, error) {
 	b, err := s.calibrateInOrder(ctx, s.feeding.order)
-	if e, ok := errors.AsType[*dependency.LackingError](err); ok && e.Server.MayGiveUpCopies() {
-		s.notice(e.Error() + ". The sweep begins again without a copy")
-		s.head.close()
-		e.Server.GiveUpCopies()
-		s.watchRealData()
-		return s.calibrate(ctx)
-	}
 	if e, ok := errors.AsType[baseline.NoEffectError](err); ok && e.HasOtherKeys {
 		s.notice("the program has no other outputs, so the sweep begins again, and compares the keys of Redis; --copy NAME saves this attempt")
 		s.spec.HasOnlyKeys = true

@@ -18,18 +18,9 @@ func (s *session) outside(ctx context.Context) (notes []string) {
 }
 
 // reportOutside adds those notes to a result, and to the error of the sweep. A rejected statement or a role that stays is often its cause.
-// The result also names each database that has no clones.
 func (s *session) reportOutside(ctx context.Context, r *result.Result, err error) error {
-	add := func(name, text string) {
-		r.Notes = append(r.Notes, note.Note{Name: name, Text: text, Forbidden: slices.Contains(s.options.Forbid, name)})
-	}
-	for _, server := range s.spec.Servers {
-		for _, sentence := range server.NoCopy() {
-			add(note.NoCopy, sentence)
-		}
-	}
 	for _, sentence := range s.outside(ctx) {
-		add(note.Outside, sentence)
+		r.Notes = append(r.Notes, note.Note{Name: note.Outside, Text: sentence, Forbidden: slices.Contains(s.options.Forbid, note.Outside)})
 		if err != nil {
 			err = fmt.Errorf("%w\n%s", err, sentence)
 		}

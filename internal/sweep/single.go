@@ -38,12 +38,6 @@ func Single(ctx context.Context, o Options, start func(stage.Launch) (play.Broke
 		return nil, err
 	}
 	defer s.outside(ctx) // gives its notes as notices
-	for _, server := range s.spec.Servers {
-		if server.MayGiveUpCopies() { // a single run cannot begin again once it needs a module
-			server.GiveUpCopies()
-			s.notice(fmt.Sprintf("%s: the run uses your real Redis, because %s; to get a copy all the same, add --require-copy %[1]s", server.Spec().Name, server.WhyNoCopy()))
-		}
-	}
 	if o.InOrder {
 		s.spec = s.spec.InOrder(spec.Order{IsGiven: true})
 	}

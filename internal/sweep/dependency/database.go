@@ -62,24 +62,6 @@ func (s tcpServer) speaks(ctx context.Context, e *database.Engine, timeout time.
 	return e.Speaks(conn)
 }
 
-// warnOfHiddenDatabase notes a server that could be copied, if its URL said what it is.
-func (s *Server) warnOfHiddenDatabase(ctx context.Context, server tcpServer) {
-	if server.address.DefaultPort() != "" {
-		return
-	}
-	e := findEngine(func(e *database.Engine) bool { return server.speaks(ctx, e, probeTimeout) })
-	if e == nil {
-		return
-	}
-	list := &s.notes
-	if e.IsOptional { // --forbid bypass must not fail a sweep that passes in earlier releases
-		list = &s.noCopy
-	}
-	s.sharedWarning = list.add("plain", fmt.Sprintf("the server is %[3]s, but the URL does not say so. All runs share its real database, and write to it. "+
-		"Each run gets a copy with --dependency %[1]s=%[4]s://USER@%[2]s/DATABASE; {%[1]s.host} and {%[1]s.port} are then the proxy's",
-		s.spec.Name, net.JoinHostPort(server.host()), e.Name, e.Schemes[0]))
-}
-
 // A databaseServer gives each run a clone of the user's database.
 type databaseServer struct {
 	engine   *database.Engine

@@ -217,22 +217,15 @@ func testMySQLPlain(t *testing.T, my *servertest.MySQL) {
 	admin := my.URL(servertest.Admin, name)
 	servertest.MustQuery(t, admin, fmt.Sprintf("CREATE USER app IDENTIFIED BY '%s'; GRANT ALL ON %s.* TO app", servertest.Password, name))
 	expand := strings.NewReplacer("{run}", name, "{port}", my.Port).Replace
-	const asked = "DB"
-	warning := "DB: all runs write to your real database at 127.0.0.1:" + my.Port + "/" + name + ", and its tables are not compared. There is no copy, because "
 	for _, c := range []struct {
 		name, url string
 		options   Options
 		isCopied  bool
-		why       string
 	}{
-		{"commands", admin, Options{HasCommands: true}, false, "the sweep has --effects or --setup. To get one, add --copy DB"},
-		{"commands and --copy", admin, Options{HasCommands: true, Copies: []string{asked}}, true, ""},
-		{"a database of the run", my.URL(servertest.Admin, "") + "{run}", Options{}, false, ""},
-		{"a database of the run and --copy", my.URL(servertest.Admin, "") + "{run}", Options{Copies: []string{asked}}, true, ""},
-		{"a server of the run", strings.Replace(admin, my.Port, "{port}", 1), Options{}, false, ""},
-		{"a placeholder elsewhere", admin + "?name={run}", Options{}, false, "the URL has a placeholder. To get one, add --copy DB"},
-		{"no grant", my.URL("app", name), Options{}, false, "user \"app\" may not create the copies: GRANT ALL ON `fencepost\\_%`.* TO `app`@`%`"},
-		{"no user and --allow-foreign-writes", "mysql://127.0.0.1:" + my.Port + "/" + name, Options{AllowForeignWrites: true}, false, "the URL names no user"},
+		{"a database of the run", my.URL(servertest.Admin, "") + "{run}", Options{}, false},
+		{"a database of the run and --copy", my.URL(servertest.Admin, "") + "{run}", Options{Copies: []string{"DB"}}, true},
+		{"a server of the run", strings.Replace(admin, my.Port, "{port}", 1), Options{}, false},
+		{"a placeholder elsewhere", admin + "?name={run}", Options{}, true},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			options, notices := noticing(c.options)
@@ -241,21 +234,23 @@ func testMySQLPlain(t *testing.T, my *servertest.MySQL) {
 			if isCopied := !strings.Contains(vars["DB"], "/"+name); isCopied != c.isCopied || server.Kind().IsDatabase() != c.isCopied {
 				t.Errorf("the program gets %s, of kind %s", vars["DB"], server.Kind())
 			}
-			var want []string
-			if c.why != "" {
-				want = []string{warning + c.why}
-			}
-			if !slices.Equal(*notices, want) || !slices.Equal(server.NoCopy(), want) {
-				t.Errorf("the warnings are %q and the notes %q, want %q", *notices, server.NoCopy(), want)
+			if len(*notices) > 0 {
+				t.Errorf("the warnings are %q", *notices)
 			}
 		})
 	}
 	options, notices := noticing(Options{})
-	server := open(t, "DB=127.0.0.1:"+my.Port, options)
-	if len(*notices) != 1 || !slices.Equal(server.NoCopy(), *notices) || !strings.Contains((*notices)[0], "the server is MySQL, but the URL does not say so. All runs share its real database") {
+	open(t, "DB=127.0.0.1:"+my.Port, options)
+	if len(*notices) != 1 || !strings.Contains((*notices)[0], "the server is MySQL. With HOST:PORT, all runs share its real database") {
 		t.Errorf("HOST:PORT has the warnings %q", *notices)
 	}
-	if _, err := Open(t.Context(), Spec{"DB", my.URL("app", name)}, Options{Copies: []string{asked}}); err == nil || !strings.Contains(err.Error(), "GRANT ALL") {
-		t.Errorf("--copy without the grant: error %v", err)
+	for url, want := range map[string]string{
+		my.URL("app", name):                         "user \"app\" may not create the copies: GRANT ALL ON `fencepost\\_%`.* TO `app`@`%`",
+		my.URL(servertest.Admin, ""):                "the URL names no database",
+		"mysql://127.0.0.1:" + my.Port + "/" + name: "the URL names no user",
+		"tidb://127.0.0.1:" + my.Port + "/" + name:  "--dependency DB=mysql://USER@127.0.0.1:" + my.Port,
+	} {
+		_, err := Open(t.Context(), Spec{"DB", url}, Options{AllowForeignWrites: true})
+		wantErrorWith(t, url, err, want)
 	}
 }

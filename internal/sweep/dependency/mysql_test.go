@@ -156,13 +156,10 @@ func testMySQLLogins(t *testing.T, my *servertest.MySQL) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			_, err := Open(t.Context(), Spec{"DB", c.url}, Options{})
-			for _, want := range []string{c.why, c.remedy, "--allow-foreign-writes"} {
+			for _, want := range []string{c.why, c.remedy} {
 				if err == nil || !strings.Contains(err.Error(), want) {
 					t.Errorf("error %v, want %q", err, want)
 				}
-			}
-			if kind := open(t, "DB="+c.url, Options{AllowForeignWrites: true}).Kind(); kind != TCP {
-				t.Errorf("with --allow-foreign-writes the proxy is for %s", kind)
 			}
 		})
 	}

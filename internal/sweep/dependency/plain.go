@@ -2,71 +2,60 @@ package dependency
 
 import (
 	"context"
-	"errors"
 	"fmt"
+	"net"
 	"slices"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency/address"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency/database"
+	"github.com/fencepostmq/fencepost/internal/text"
 )
 
-// This file decides whether a database gets a plain proxy in place of copies; see database.Engine.IsOptional.
+// This file has the two ways in which a user asks for a database server itself, behind a plain proxy: a placeholder, and HOST:PORT.
 
-// isAskedFor reports whether the user wants copies of this database in any case.
-func (s *Server) isAskedFor() bool { return slices.Contains(s.options.Copies, s.spec.Name) }
-
-// choosePlain returns why the user's flags ask for a plain proxy, or "".
-func (s *Server) choosePlain() string {
-	switch e := engineOf(address.Split(s.spec.URL)); {
-	case (e == nil || !e.IsOptional) && !s.spec.IsRedis() || s.isAskedFor():
-		return ""
-	case s.spec.BelongsToRun():
-		return "the URL has a placeholder. To get one, add --copy " + s.spec.Name
-	case s.options.HasCommands && s.spec.IsRedis():
-		return fmt.Sprintf("the sweep has --effects or --setup. To get one, add --require-copy %s, or --copy %[1]s to compare its keys, too", s.spec.Name)
-	case s.options.HasCommands:
-		return "the sweep has --effects or --setup. To get one, add --copy " + s.spec.Name
-	case s.spec.IsRedis():
-		return s.options.WhySharedRedis
+// isUsersOwn reports whether the user gives each run a server or a database of its own, and the runs use that without a copy.
+func (s *Server) isUsersOwn() bool {
+	a := address.Split(s.spec.URL)
+	if !s.spec.hasOwnServer() && !placeholder().MatchString(a.Path) {
+		return false // a placeholder elsewhere, as in ?client_name={run}, leaves all runs in one database
 	}
-	return ""
+	if slices.Contains(s.options.Copies, s.spec.Name) {
+		return false // only the data of a copy is compared
+	}
+	if e := engineOf(a); e != nil {
+		return !e.CopiesDatabaseOfRun
+	}
+	return s.spec.IsRedis()
 }
 
-// openUnlessPlain returns nil if the database gets a plain proxy.
-func (s *Server) openUnlessPlain(ctx context.Context, e *database.Engine, a address.Address) (upstream, error) {
-	if s.whyPlain != "" {
-		return nil, nil
+// checkHiddenDatabase looks for a server that could be copied, if its URL said what it is. Only HOST:PORT may name such a server.
+func (s *Server) checkHiddenDatabase(ctx context.Context, server tcpServer) error {
+	if server.address.DefaultPort() != "" {
+		return nil
 	}
-	u, err := s.openDatabase(ctx, e, a)
-	if !e.IsOptional || s.isAskedFor() {
-		return u, err
+	e := findEngine(func(e *database.Engine) bool { return server.speaks(ctx, e, probeTimeout) })
+	if e == nil {
+		return nil
 	}
-	denied, isDenied := errors.AsType[database.DeniedError](err)
-	login, isLogin := errors.AsType[database.LoginError](err)
-	switch {
-	case isDenied:
-		s.whyPlain = denied.Why
-	case isLogin && s.options.AllowForeignWrites:
-		s.whyPlain = login.Why
-	case isLogin:
-		return nil, fmt.Errorf("%w. The sweep needs a login to copy the database. With --allow-foreign-writes it makes no copy, and all runs write to your real database", err)
-	default:
-		return u, err
+	remedy := fmt.Sprintf("Each run gets a copy with --dependency %[1]s=%[2]s://USER@%[3]s/DATABASE; {%[1]s.host} and {%[1]s.port} are then the proxy's",
+		s.spec.Name, e.Schemes[0], net.JoinHostPort(server.host()))
+	if scheme := server.address.Scheme; scheme != "" {
+		return fmt.Errorf("%s: the server is %s, but the scheme %q does not say so. %s", s.spec.Name, e.Name, scheme, remedy)
 	}
-	return nil, nil
+	s.sharedWarning = s.warnings.add("plain", fmt.Sprintf("the server is %s. With HOST:PORT, all runs share its real database, and write to it. %s", e.Name, remedy))
+	return nil
 }
-
-// NoCopy returns a note if all runs write to the user's database through a plain proxy.
-func (s *Server) NoCopy() []string { return s.noCopy.list() }
 
 // SharedWarning returns the warning that Open has given if all runs share a database of a kind that can be copied, or "".
 func (s *Server) SharedWarning() string { return s.sharedWarning }
 
-// warnIfShared warns of a plain proxy to a database that does not belong to a run. For Redis, package realdata does that.
-func (s *Server) warnIfShared() {
-	if s.whyPlain != "" && !s.spec.IsRedis() && !s.spec.hasOwnServer() && !placeholder().MatchString(address.Split(s.spec.URL).Path) {
-		a := address.Split(s.spec.URL)
-		s.sharedWarning = s.noCopy.add("plain", fmt.Sprintf("all runs write to your real database at %s, and its tables are not compared. There is no copy, because %s",
-			a.Host+a.Path, s.whyPlain))
+// flagsForServer returns the flags that give the program the same URL, and the server itself behind it. They have no password.
+func (s Spec) flagsForServer() string {
+	a, name := address.Split(s.URL), s.Name+"_SERVER"
+	server := net.JoinHostPort(a.HostPort())
+	a.Host, a.Params = "{"+name+"}", nil
+	if a.User != "" {
+		a.User = "USER:PASSWORD@"
 	}
+	return text.Printable(text.ShellLine("--dependency", name+"="+server, "--env", s.Name+"="+a.String()))
 }

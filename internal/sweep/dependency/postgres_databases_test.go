@@ -260,11 +260,11 @@ func testOtherNames(t *testing.T, pg *servertest.Postgres) {
 			t.Errorf("%s: another server is of kind %s, with the notices %q", scheme, server.Kind(), notices)
 		}
 	}
-	for _, spec := range []string{"127.0.0.1:" + pg.Port, strings.Replace(url, "postgres", "sql", 1)} {
-		notices = nil
-		open(t, "DB="+spec, options)
-		if len(notices) != 1 || !strings.Contains(notices[0], "All runs share its real database") || !strings.Contains(notices[0], "DB=postgres://USER@127.0.0.1:"+pg.Port) {
-			t.Errorf("%s: notices %q", spec, notices)
-		}
+	remedy := "DB=postgres://USER@127.0.0.1:" + pg.Port
+	open(t, "DB=127.0.0.1:"+pg.Port, options)
+	if len(notices) != 1 || !strings.Contains(notices[0], "all runs share its real database") || !strings.Contains(notices[0], remedy) {
+		t.Errorf("HOST:PORT has the notices %q", notices)
 	}
+	_, err := Open(t.Context(), Spec{"DB", strings.Replace(url, "postgres", "sql", 1)}, options)
+	wantErrorWith(t, "an unknown scheme", err, remedy)
 }

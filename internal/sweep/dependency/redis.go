@@ -19,11 +19,11 @@ func (s Spec) IsRedis() bool { return rediscopy.IsURL(address.Split(s.URL)) }
 
 // HasCopies reports whether each run gets a copy of the database.
 func (s *Server) HasCopies() bool {
-	return s.Kind().IsDatabase() || s.spec.IsRedis() && s.whyPlain == ""
+	return s.Kind().IsDatabase() || s.spec.IsRedis() && !s.isPlain
 }
 
-// WhyNoCopy completes the sentence "there is no copy, because", or returns "".
-func (s *Server) WhyNoCopy() string { return s.whyPlain }
+// WhyNoCopy returns "", because a database that cannot be copied is an error.
+func (s *Server) WhyNoCopy() string { return "" }
 
 // OriginalKeys returns the names of the keys with which each copy of Redis begins. For other servers it returns nil.
 func (s *Server) OriginalKeys() []string {
@@ -33,7 +33,6 @@ func (s *Server) OriginalKeys() []string {
 	return nil
 }
 
-// openRedis returns the server as it is if there can be no copy.
 func (s *Server) openRedis(ctx context.Context, server tcpServer) (upstream, error) {
 	original, err := rediscopy.Read(ctx, server.address)
 	switch {
@@ -41,11 +40,8 @@ func (s *Server) openRedis(ctx context.Context, server tcpServer) (upstream, err
 		return redisServer{server, original}, nil
 	case ctx.Err() != nil:
 		return nil, context.Cause(ctx)
-	case s.isAskedFor():
-		return nil, fmt.Errorf("there can be no copy, because %w", err)
 	}
-	s.whyPlain = strings.TrimSpace(err.Error())
-	return server, nil
+	return nil, fmt.Errorf("the sweep cannot copy Redis, because %w.\nTo let all runs write to your real server, replace this --dependency with %s", err, s.spec.flagsForServer())
 }
 
 type redisServer struct {

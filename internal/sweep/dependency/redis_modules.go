@@ -9,10 +9,7 @@ import (
 // This file handles a copy of Redis that can do less than the original. Most programs never notice, because they use none of its modules.
 
 // A LackingError says that the program has used a command that its copy of Redis lacks.
-type LackingError struct {
-	Server *Server
-	text   string
-}
+type LackingError struct{ text string }
 
 func (e *LackingError) Error() string { return e.text }
 
@@ -21,7 +18,8 @@ func (e *exchanges) failForLack(command string) {
 	if modules := e.handler.redis.original.LackingModules(); modules != "" {
 		why = "and " + modules
 	}
-	e.setErr(&LackingError{e.handler.proxy.server, fmt.Sprintf("%s: the program uses %s, %s; see fencepost docs databases#redis", e.name(), command, why)})
+	const remedy = "Put a redis-server like yours into the PATH, or start one for each run: see fencepost docs database-copies#redis-with-your-own-commands"
+	e.setErr(&LackingError{fmt.Sprintf("%s: the program uses %s, %s. %s", e.name(), command, why, remedy)})
 }
 
 // checkScriptError finds a module's command in a script, which only the response shows.
@@ -37,15 +35,3 @@ func (e *exchanges) checkScriptError(response []byte) {
 
 // unknownInScript does not match the error for a command outside a script, which is in lower case.
 var unknownInScript = text.Regexp(`-ERR [^\r]*Unknown (?:Redis )?command`)
-
-// MayGiveUpCopies reports whether the copies of a Redis lack a module, and the user has not asked for them.
-func (s *Server) MayGiveUpCopies() bool {
-	copied, ok := s.upstream.(redisServer)
-	return ok && copied.original.LackingModules() != "" && !s.isAskedFor()
-}
-
-// GiveUpCopies lets all later runs use the original. It needs MayGiveUpCopies, and no run may be going on.
-func (s *Server) GiveUpCopies() {
-	copied := s.upstream.(redisServer)
-	s.upstream, s.whyPlain = copied.tcpServer, copied.original.LackingModules()
-}

@@ -57,30 +57,50 @@ func TestRedisCopies(t *testing.T) {
 
 func TestRedisWithoutCopy(t *testing.T) {
 	url := servertest.Redis(t)
-	why := func(url string, o Options) string {
-		server := open(t, "CACHE="+url, o)
-		if p := start(t, server, Run{}); server.HasCopies() || p.Vars(0)["CACHE"] != url {
-			t.Errorf("%s has a copy", url)
+	_, server, _ := strings.Cut(url, "@")
+	_, port, _ := strings.Cut(server, ":")
+	for given, want := range map[string]string{server: server, strings.Replace(url, port, "{port}", 1): url} {
+		p := start(t, open(t, "CACHE="+given, Options{}), Run{Expand: strings.NewReplacer("{port}", port).Replace})
+		if p.Server().HasCopies() || p.Vars(0)["CACHE"] != want {
+			t.Errorf("%s leads to %s, want the server itself", given, p.Vars(0)["CACHE"])
 		}
-		return server.WhyNoCopy()
 	}
-	got := map[string]string{
-		"--copy CACHE":  why(url, Options{HasCommands: true}),
-		"--disturb":     why(url, Options{WhySharedRedis: "--disturb"}),
-		"TLS":           why(strings.Replace(url, "redis:", "rediss:", 1), Options{}),
-		"cannot log in": why("redis://"+strings.Split(url, "@")[1], Options{}),
+	wantStop := func(url, why string) {
+		t.Helper()
+		_, err := Open(t.Context(), Spec{"CACHE", url}, Options{})
+		wantErrorWith(t, url, err, why)
+		wantErrorWith(t, url, err, "--dependency CACHE_SERVER="+server+" --env 'CACHE=redis")
+		if strings.Contains(fmt.Sprint(err), "s3cret") {
+			t.Errorf("the error has the password: %v", err)
+		}
 	}
+	wantStop(strings.Replace(url, "redis:", "rediss:", 1), "TLS")
+	wantStop("redis://"+server, "cannot log in")
 	cli(t, url, fmt.Sprintf(`EVAL "for i = 0, %d do redis.call('set', i, 1) end" 0`, rediscopy.MaxKeys))
-	got["more than"] = why(url, Options{})
+	wantStop(url, "more than")
 	t.Setenv("PATH", "")
-	got["in the PATH"] = why(url, Options{})
-	for want, reason := range got {
-		if !strings.Contains(reason, want) {
-			t.Errorf("got %q, want %q", reason, want)
+	wantStop(url, "in the PATH")
+}
+
+func TestRedisSharesDatabase(t *testing.T) {
+	url := servertest.Redis(t)
+	first := open(t, "A="+url, Options{})
+	for number, want := range map[string]bool{"/0": true, "/1": false} {
+		if got := first.SharesDatabase(open(t, "B="+url+number, Options{})); got != want {
+			t.Errorf("database %s: got %t", number, got)
 		}
 	}
-	if _, err := Open(t.Context(), Spec{"CACHE", url}, Options{Copies: []string{"CACHE"}}); err == nil {
-		t.Error("--copy goes on without a copy")
+}
+
+func TestRedisCopyLeavesNoFile(t *testing.T) {
+	url, dir := servertest.Redis(t), t.TempDir()
+	t.Setenv("TMPDIR", dir)
+	p := start(t, open(t, "CACHE="+url, Options{}), Run{})
+	cli(t, p.Vars(1)["CACHE"], "SAVE")
+	saved, _ := filepath.Glob(filepath.Join(dir, "*.rdb"))
+	check(t, p.Close())
+	if left, _ := filepath.Glob(filepath.Join(dir, "*.rdb")); len(saved) != 1 || len(left) != 0 {
+		t.Errorf("SAVE has written %q, and %q is left", saved, left)
 	}
 }
 
@@ -91,9 +111,7 @@ func TestRedisUnknownLocale(t *testing.T) {
 	check(t, os.WriteFile(filepath.Join(dir, "redis-server"), []byte(script), 0o700))
 	t.Setenv("PATH", dir+":"+os.Getenv("PATH"))
 	t.Setenv("LC_ALL", "xx_XX.UTF-8")
-	if server := open(t, "CACHE="+url, Options{}); !server.HasCopies() {
-		t.Errorf("there is no copy, because %s", server.WhyNoCopy())
-	}
+	open(t, "CACHE="+url, Options{})
 }
 
 func TestRedisWrites(t *testing.T) {

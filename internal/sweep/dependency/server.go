@@ -34,10 +34,8 @@ type Options struct {
 	Notice   func(string) // gets what the user should know, such as the databases that a killed sweep left
 
 	AllowForeignWrites bool     // to the data that has no clone: foreign tables, and other databases
-	Copies             []string // the names of the databases that are copied in any case
+	Copies             []string // the names of the dependencies that are copied in spite of a placeholder
 	Databases          []string // the names of the databases in the URLs of all dependencies
-	HasCommands        bool     // --effects or --setup, with which users make their own databases
-	WhySharedRedis     string   // why the runs need the user's own Redis, or ""
 
 	Application string // a name for the service's sessions that no other sweep has
 }
@@ -68,11 +66,10 @@ type Server struct {
 	addresses []netip.AddrPort
 	guard     *guard    // of the user's database; nil for others
 	notes     noteList  // about connections past the proxy
-	noCopy    noteList  // about a plain proxy to the user's database
 	warnings  *noteList // the others, which only Options.Notice gets
 	touched   *database.Touched
 	outside   *outside
-	whyPlain  string // a database has no copies; "" if it has, and for other servers
+	isPlain   bool // a database has no copies, see isUsersOwn
 	isOfRun   bool
 
 	sharedWarning string
@@ -87,12 +84,10 @@ func Open(ctx context.Context, spec Spec, options Options) (*Server, error) {
 		return nil, err
 	}
 	s := &Server{spec: spec, options: options, notes: noteList{name: spec.Name, notice: options.Notice}, touched: new(database.Touched)}
-	s.noCopy = noteList{name: spec.Name, notice: options.Notice}
 	s.warnings = &noteList{name: spec.Name, notice: options.Notice}
 	s.outside = &outside{notes: noteList{name: spec.Name, notice: options.Notice}, hasOwnServer: spec.hasOwnServer()}
-	s.whyPlain = s.choosePlain()
+	s.isPlain = s.isUsersOwn()
 	if spec.BelongsToRun() {
-		s.warnIfShared()
 		return s, nil
 	}
 	if err := s.open(ctx); err != nil {
@@ -104,8 +99,9 @@ func Open(ctx context.Context, spec Spec, options Options) (*Server, error) {
 			return nil, errors.Join(err, s.Close())
 		}
 	case tcpServer:
-		s.warnIfShared()
-		s.warnOfHiddenDatabase(ctx, u)
+		if err := s.checkHiddenDatabase(ctx, u); err != nil {
+			return nil, err
+		}
 	}
 	return s, nil
 }
@@ -138,10 +134,8 @@ func (s *Server) connect(ctx context.Context) (upstream, error) {
 	if err != nil {
 		return nil, err
 	}
-	if e := engineOf(a); e != nil {
-		if db, err := s.openUnlessPlain(ctx, e, a); db != nil || err != nil {
-			return db, err
-		}
+	if e := engineOf(a); e != nil && !s.isPlain {
+		return s.openDatabase(ctx, e, a)
 	}
 	server := tcpServer{a}
 	err = waitUntilUp(ctx, func(error) bool { return true }, func(ctx context.Context) error {
@@ -200,7 +194,7 @@ func (s *Server) Kind() Kind {
 	case tcpServer:
 		return TCP
 	}
-	if s.whyPlain != "" {
+	if s.isPlain {
 		return TCP
 	}
 	if e := likelyEngineOf(address.Split(s.spec.URL)); e != nil {
@@ -232,14 +226,23 @@ func (s *Server) Describe() string {
 
 // SharesDatabase reports whether two servers have copied the same database.
 func (s *Server) SharesDatabase(other *Server) bool {
-	a, isDatabase := s.upstream.(*databaseServer)
-	b, isToo := other.upstream.(*databaseServer)
-	if !isDatabase || !isToo || a.source.Name() != b.source.Name() {
+	if s.copiedName() == "" || s.copiedName() != other.copiedName() {
 		return false
 	}
-	hostA, portA := a.source.Host()
-	hostB, portB := b.source.Host()
+	hostA, portA := s.upstream.host()
+	hostB, portB := other.upstream.host()
 	return portA == portB && (hostA == hostB || slices.ContainsFunc(s.addresses, func(x netip.AddrPort) bool { return slices.Contains(other.addresses, x) }))
+}
+
+// copiedName returns the name or the number of the database that Open has copied, or "".
+func (s *Server) copiedName() string {
+	switch u := s.upstream.(type) {
+	case *databaseServer:
+		return u.source.Name()
+	case redisServer:
+		return u.original.Database
+	}
+	return ""
 }
 
 // MaxRuns returns how many runs the server has connections for at one time, if the service opens that many in each.

@@ -48,9 +48,6 @@ func isChatter(shape string) bool {
 // inspect reads the first bytes from the server. isGreeting is true if the client has not asked for them.
 func (e *exchanges) inspect(data []byte, isGreeting bool) {
 	e.isMySQL.Store(isGreeting && isMySQLGreeting(data))
-	if s := e.handler.proxy.server; e.isMySQL.Load() && !s.isOfRun {
-		s.noCopy.add("plain", "the server is MySQL, but the URL does not say so. All runs write to its real databases. Each run gets a copy with mysql://USER:PASSWORD@HOST:PORT/DATABASE")
-	}
 	isDirect := slices.ContainsFunc(e.handler.server.address.Params, func(p string) bool { return strings.EqualFold(p, "directConnection=true") })
 	if bytes.Contains(data, []byte("\x02setName\x00")) && !isDirect { // a field of the response to hello
 		e.setObstacle(obstacleReplicaSet)

@@ -26,11 +26,9 @@ func converse(t *testing.T, scheme, path string, turns ...turn) *Proxy {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	check(t, err)
 	defer listener.Close()
-	s := open(t, "DB="+scheme+"://"+listener.Addr().String()+path, Options{AllowForeignWrites: true})
-	probe, err := listener.Accept()
-	check(t, err)
-	probe.Close()
-	p := start(t, s, Run{Carries: func(values [][]byte) (c Carries) {
+	_, port, _ := net.SplitHostPort(listener.Addr().String())
+	s := open(t, "DB="+scheme+"://127.0.0.1:{port}"+path, Options{})
+	p := start(t, s, Run{Expand: strings.NewReplacer("{port}", port).Replace, Carries: func(values [][]byte) (c Carries) {
 		isCarrier := func(v []byte) bool {
 			return bytes.Contains(v, []byte("\x04o-02")) || bytes.Contains(v, []byte("o-02")) && !bytes.Contains(v, []byte{0})
 		}
@@ -39,6 +37,9 @@ func converse(t *testing.T, scheme, path string, turns ...turn) *Proxy {
 		}
 		return c
 	}})
+	probe, err := listener.Accept()
+	check(t, err)
+	probe.Close()
 	own, _ := p.Addresses()
 	client, err := net.Dial("tcp", own[0].String())
 	check(t, err)
@@ -181,7 +182,7 @@ func TestTLSHidesCalls(t *testing.T) {
 	server.Config.ErrorLog = log.New(io.Discard, "", 0) // Open connects without a handshake
 	server.StartTLS()
 	defer server.Close()
-	p := start(t, open(t, "DB=redis://"+server.Listener.Addr().String(), Options{}), Run{})
+	p := start(t, open(t, "DB=amqp://"+server.Listener.Addr().String(), Options{}), Run{})
 	own, _ := p.Addresses()
 	config := server.Client().Transport.(*http.Transport).TLSClientConfig.Clone()
 	conn, err := tls.Dial("tcp", own[0].String(), config)

@@ -39,8 +39,8 @@ func redis(vars map[string]string, commands ...string) (response string, err err
 
 func TestRedis(t *testing.T) {
 	url := servertest.Redis(t)
-	server := open(t, "CACHE="+url+"/0", Options{HasCommands: true}) // so there is no copy
-	p := start(t, server, Run{IsInputWord: func(w string) bool { return w == "ana" }})
+	server := open(t, "CACHE="+url+"/{run}", Options{}) // with a placeholder there is no copy
+	p := start(t, server, Run{IsInputWord: func(w string) bool { return w == "ana" }, Expand: strings.NewReplacer("{run}", "0").Replace})
 	if got, want := p.Vars(1)["CACHE"], "redis://:s3cret%2Fpw@127.0.0.1:"+p.Vars(1)["CACHE.port"]+"/0"; got != want || p.Vars(0)["CACHE"] != url+"/0" {
 		t.Errorf("the URLs are %s and %s", got, p.Vars(0)["CACHE"])
 	}

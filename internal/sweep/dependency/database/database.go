@@ -27,8 +27,9 @@ type Engine struct {
 	RejectsPassword func(context.Context, address.Address) bool
 	// SharedSchemes are also those of other kinds of servers, so Speaks decides.
 	SharedSchemes []string
-	// IsOptional keeps a plain proxy for users who make their own databases, and after a DeniedError. Releases had only that for this engine.
-	IsOptional bool
+	// CopiesDatabaseOfRun also copies a database that a placeholder gives to one run, so that its tables are compared. It is off
+	// where a copy needs rights that the owner of such a database usually lacks.
+	CopiesDatabaseOfRun bool
 
 	RejectsZeroByte bool // in a text
 }
@@ -51,16 +52,6 @@ func IsDown(err error) bool {
 	_, ok := errors.AsType[DownError](err)
 	return ok
 }
-
-// A DeniedError says that the URL's user, or its server, does not allow a copy.
-type DeniedError struct{ Why string }
-
-func (e DeniedError) Error() string { return e.Why }
-
-// A LoginError says that the sweep cannot log in with the URL, although the program may have a login of its own.
-type LoginError struct{ Why, Remedy string }
-
-func (e LoginError) Error() string { return e.Why + ": " + e.Remedy }
 
 // A Database is a user's database, and the databases that were made from it. It may also be Watched, Shared and Limited.
 type Database interface {

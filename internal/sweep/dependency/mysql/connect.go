@@ -40,10 +40,6 @@ func code(err error) uint16 {
 	return 0
 }
 
-func denied(format string, args ...any) error {
-	return database.DeniedError{Why: fmt.Sprintf(format, args...)}
-}
-
 // newPool returns a pool that keeps no connection, so each begins without the settings of an earlier one.
 func newPool(t target) (*sql.DB, error) {
 	c := driver.NewConfig()
@@ -92,11 +88,11 @@ func (s *Source) explainConnect(err error) error {
 	if isNetwork || errors.Is(err, driver.ErrInvalidConn) {
 		return database.DownError{Err: err}
 	}
-	failure := database.LoginError{Why: fmt.Sprintf("cannot connect as user %q: %v", s.user, err), Remedy: giveLogin}
+	remedy := giveLogin
 	if code(err) == 0 && s.security >= encrypted {
-		failure.Remedy = giveTLS
+		remedy = giveTLS
 	}
-	return failure
+	return fmt.Errorf("cannot connect as user %q: %s: %s", s.user, err.Error(), remedy)
 }
 
 func (c conn) close() {

@@ -126,7 +126,7 @@ func (s *schema) add(ctx context.Context, c conn, db string, o object) error {
 		s.views = append(s.views, o)
 	default:
 		if row[2] == "" {
-			return denied("its text is hidden from the user: " + grantForRoutines)
+			return errors.New("its text is hidden from the user: " + grantForRoutines)
 		}
 		o.mode, o.definition, o.collation = row[1], withoutDefiner(row[2]), row[4]
 		s.programs = append(s.programs, o)

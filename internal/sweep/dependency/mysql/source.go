@@ -75,13 +75,10 @@ func open(ctx context.Context, c database.Config) (database.Database, error) {
 		return s, nil
 	}
 	s.Close()
-	switch _, isLogin := errors.AsType[database.LoginError](err); {
-	case isLogin || database.IsDown(err):
-		return nil, err
-	case code(err) == protocol.ER_MUST_CHANGE_PASSWORD: // MariaDB accepts an expired password, and then no statement
+	if code(err) == protocol.ER_MUST_CHANGE_PASSWORD { // MariaDB accepts an expired password, and then no statement
 		return nil, s.explainConnect(err)
 	}
-	return nil, denied("%v", err) // the server may also be another one with MySQL's protocol
+	return nil, err
 }
 
 func (s *Source) Name() string         { return s.database }
@@ -195,9 +192,9 @@ func (s *Source) explainCopy(ctx context.Context, err error) error {
 	case ctx.Err() != nil:
 		return context.Cause(ctx)
 	case code(err) == protocol.ER_BINLOG_CREATE_ROUTINE_NEED_SUPER:
-		return denied("user %q may not create triggers and functions: SET GLOBAL log_bin_trust_function_creators = 1", s.user)
+		return fmt.Errorf("user %q may not create triggers and functions: SET GLOBAL log_bin_trust_function_creators = 1", s.user)
 	case slices.Contains(deniedCodes, code(err)):
-		return denied("%v", err)
+		return fmt.Errorf("cannot copy database %q: %w; for the grants, see fencepost docs databases#mysql-and-mariadb", s.database, err)
 	}
 	return fmt.Errorf("cannot copy database %q: %w", s.database, err)
 }

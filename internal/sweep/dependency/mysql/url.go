@@ -7,6 +7,7 @@ import (
 	"context"
 	"crypto/tls"
 	"errors"
+	"fmt"
 	"net"
 	"net/url"
 	"os"
@@ -19,7 +20,7 @@ import (
 )
 
 // Engine is MySQL 8 or later, and MariaDB.
-var Engine = database.Engine{Name: "MySQL", Schemes: []string{"mysql", "mariadb", "mysql2"}, Open: open, Speaks: speaks, IsOptional: true}
+var Engine = database.Engine{Name: "MySQL", Schemes: []string{"mysql", "mariadb", "mysql2"}, Open: open, Speaks: speaks}
 
 // The keys that drivers have for one setting, as keyOf returns them.
 var (
@@ -76,12 +77,12 @@ func parseTarget(a address.Address) (t target, err error) {
 	}
 	switch {
 	case t.database == "":
-		return t, denied("the URL names no database")
+		return t, errors.New("the URL names no database to copy: add it, as in mysql://USER@HOST/DATABASE")
 	case t.user == "":
-		return t, database.LoginError{Why: "the URL names no user", Remedy: giveLogin}
+		return t, errors.New("the URL names no user: " + giveLogin)
 	}
 	if t.tls, err = t.security.config(a); err != nil {
-		return t, database.LoginError{Why: err.Error(), Remedy: giveTLS}
+		return t, fmt.Errorf("%w: %s", err, giveTLS)
 	}
 	return t, nil
 }

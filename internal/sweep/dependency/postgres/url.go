@@ -14,7 +14,7 @@ var Engine = database.Engine{
 	Name: "PostgreSQL", Schemes: []string{"postgres", "postgresql", "pgsql", "postgis", "timescale", "timescalegis"}, SharedSchemes: []string{"ecto"},
 	Open: open, Locate: locate, Speaks: speaks, RejectsPassword: rejectsPassword,
 
-	RejectsZeroByte: true,
+	CopiesDatabaseOfRun: true, RejectsZeroByte: true,
 }
 
 var (

@@ -36,7 +36,7 @@ func (e serverError) Error() string { return text.Printable(string(e)) }
 
 var (
 	errNoRedis  = errors.New("the server does not respond as Redis does")
-	errTooLarge = fmt.Errorf("it has more than %d keys or %d MiB", MaxKeys, MaxBytes>>20)
+	errTooLarge = fmt.Errorf("it has more than %d keys or %d MiB: name a smaller test server", MaxKeys, MaxBytes>>20)
 )
 
 // dial returns a client that works until ctx ends, and reads so many bytes.

@@ -39,28 +39,29 @@ func IsURL(a address.Address) bool {
 
 // An Original is what the user's server had when it was read.
 type Original struct {
+	Database string   // the number in the URL
 	Commands Commands // that a copy knows
 	Lacking  Commands // that only the user's server knows
 	Keys     []string // the names, of all databases
 
 	binary         string
-	database       string // of the URL
 	user, password string
 	options        []string   // of a copy's command line
 	content        [][]string // the commands that fill a copy
 	modules        []string   // that only the user's server has
 }
 
-// Read reads a server, and tries whether a copy takes that. Its error completes the sentence "there is no copy, because".
+// Read reads a server, and tries whether a copy takes that. Its error completes the sentence "the sweep cannot copy Redis, because",
+// and says what helps.
 func Read(ctx context.Context, a address.Address) (*Original, error) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	o := &Original{binary: findBinary(), database: cmp.Or(strings.Trim(a.Path, "/"), "0")}
+	o := &Original{binary: findBinary(), Database: cmp.Or(strings.Trim(a.Path, "/"), "0")}
 	switch {
 	case strings.HasSuffix(a.Protocol(), "ss") || a.Protocol() == "valkeys":
-		return nil, errors.New("the URL asks for TLS")
+		return nil, errors.New("the URL asks for TLS: name a test server with redis://")
 	case o.binary == "":
-		return nil, errors.New("neither redis-server nor valkey-server is in the PATH")
+		return nil, errors.New("neither redis-server nor valkey-server is in the PATH: install one, as with apt install redis-server or brew install redis")
 	}
 	c, err := dial(ctx, net.JoinHostPort(a.HostPort()), MaxBytes)
 	if err != nil {
@@ -129,10 +130,10 @@ var otherMode = text.Regexp(`(?m)^(?:redis|server)_mode:(cluster|sentinel)`)
 func (o *Original) readServer(c *client) error {
 	info, err := c.do("INFO", "server")
 	if err != nil {
-		return fmt.Errorf("the server denies INFO: %w", err)
+		return fmt.Errorf("the server denies INFO (%w): put a user with +info and +@read into the URL", err)
 	}
 	if m := otherMode().FindStringSubmatch(info.text); m != nil {
-		return errors.New("the server runs in " + m[1] + " mode")
+		return errors.New("the server runs in " + m[1] + " mode: name a single test server")
 	}
 	for _, name := range []string{"databases", "notify-keyspace-events"} {
 		if r, _ := c.do("CONFIG", "GET", name); r.at(1).text != "" {

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net"
 	"os"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -22,6 +23,7 @@ type Server struct {
 
 	original *Original
 	group    *process.Group
+	dump     string // the file that SAVE would write
 }
 
 // Start starts a server with the keys of the original. Each key has the time to live that it had there.
@@ -32,10 +34,10 @@ func (o *Original) Start(ctx context.Context) (*Server, error) {
 	if err != nil {
 		return nil, err
 	}
-	// The server writes no file. The random name keeps it from loading one, and shows that it is this server which responds.
+	// The server writes no file by itself. The random name keeps it from loading one, and shows that it is this server which responds.
 	name, output := "fencepost-"+rand.Text()+".rdb", new(process.Tail)
 	args := []string{o.binary, "--bind", "127.0.0.1", "--port", strconv.Itoa(port), "--save", "", "--dir", os.TempDir(), "--dbfilename", name}
-	s := &Server{Port: port, original: o}
+	s := &Server{Port: port, original: o, dump: filepath.Join(os.TempDir(), name)}
 	env := []string{"LC_ALL=C"} // Redis 8 exits if the user's locale is not installed
 	if s.group, err = (process.Command{Args: slices.Concat(args, o.options), Env: env, Stdout: output, Stderr: output}).Start(); err != nil {
 		ports.Release(port)
@@ -83,7 +85,7 @@ func (s *Server) fill(ctx context.Context, name string) error {
 		return errors.New(o.binary + " does not take the login")
 	}
 	if _, err := c.pipeline(o.content); err != nil {
-		return fmt.Errorf("%s does not take the keys, as when the server is newer or has a module: %w", o.binary, err)
+		return fmt.Errorf("%s does not take the keys (%w): put the version and the modules of your server into the PATH", o.binary, err)
 	}
 	return nil
 }
@@ -144,5 +146,6 @@ func (s *Server) Delete(ctx context.Context, key Key) bool {
 // Close ends the server.
 func (s *Server) Close() {
 	s.group.Kill()
+	os.Remove(s.dump) //nolint:errcheck // it exists only if the program has sent SAVE
 	ports.Release(s.Port)
 }

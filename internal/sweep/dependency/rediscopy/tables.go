@@ -69,7 +69,7 @@ func (s *Server) Tables(ctx context.Context, isFixed func(string) bool, choose f
 	for _, k := range keys.list {
 		key, kind := k.at(0).text, k.at(1).text
 		prefix := ""
-		if number := k.at(3).text; number != s.original.database {
+		if number := k.at(3).text; number != s.original.Database {
 			prefix = "db" + number + "."
 		}
 		name := prefix + tableOf(key, isInName)

@@ -110,17 +110,14 @@ func New(p Program, t pace.Timers, timeout time.Duration, notice func(string)) (
 func (s *Spec) Open(ctx context.Context, notice func(string)) error {
 	var repeated []string
 	options := dependency.Options{Dir: s.Dir, Calls: s.Calls, CallsKey: s.CallsKey, Notice: notice, Application: "fencepost-" + NewRunName()}
-	options.AllowForeignWrites, options.Copies, options.HasCommands = s.AllowForeignWrites, slices.Concat(s.Copies, s.RequiredCopies), s.Effects != "" || s.Setup != ""
+	options.AllowForeignWrites, options.Copies = s.AllowForeignWrites, s.Copies
 	for _, spec := range s.DependencySpecs {
 		options.Databases = append(options.Databases, spec.Vars()[spec.Name+".database"])
 	}
 	for i := range s.DependencySpecs {
 		spec, loginAdvice := s.checkLogin(ctx, s.DependencySpecs[i])
 		s.DependencySpecs[i] = spec
-		options.Response, options.WhySharedRedis = s.ResponseOf[spec.Name], s.whySharedRedis(spec)
-		if options.WhySharedRedis != "" && slices.Contains(s.RequiredCopies, spec.Name) {
-			return fmt.Errorf("--require-copy %s: there can be no copy, because %s", spec.Name, options.WhySharedRedis)
-		}
+		options.Response = s.ResponseOf[spec.Name]
 		server, err := dependency.Open(ctx, spec, options)
 		if err != nil {
 			return fmt.Errorf("%w%s\n%s", explainVariable(err, spec.Name+"="+spec.URL), loginAdvice, phrase.See("a-dependency-fails"))
@@ -137,26 +134,6 @@ func (s *Spec) Open(ctx context.Context, notice func(string)) error {
 		notice("each run repeats the program's calls to " + strings.Join(repeated, "; "))
 	}
 	return nil
-}
-
-// whySharedRedis returns why a copy would lack something that reaches the program at the user's server, or "".
-func (s *Spec) whySharedRedis(d dependency.Spec) string {
-	if !d.IsRedis() || slices.Contains(s.Copies, d.Name) {
-		return ""
-	}
-	place := func(d dependency.Spec) [3]string {
-		all := d.Vars()
-		return [3]string{all[d.Name+".host"], all[d.Name+".port"], cmp.Or(all[d.Name+".database"], "0")}
-	}
-	if s.Disturb != "" {
-		return "--disturb may act on that server. To get one, add --copy " + d.Name
-	}
-	for _, other := range s.DependencySpecs {
-		if other.Name != d.Name && place(other) == place(d) {
-			return fmt.Sprintf("%s names it, too. To get one, keep one --dependency, and give the program the other variable with --env", other.Name)
-		}
-	}
-	return ""
 }
 
 // Close drops the databases that open and the runs have created.
