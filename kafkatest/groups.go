@@ -51,6 +51,7 @@ func (b *Broker) Positions() []Position { return b.server.Positions.All() }
 //
 // Without members it removes all that are not static. The brokers in memory then also forget the clients that
 // have got a member id and have not joined with it, because a rebalance would wait for them.
+// In front of a real cluster, it removes only members that have connected to this Broker.
 func (b *Broker) RemoveMembers(ctx context.Context, group string, members ...string) error {
 	return b.server.Client.RemoveMembers(ctx, group, members...)
 }
@@ -90,7 +91,7 @@ func (b *Broker) Transactions(ctx context.Context) ([]Transaction, error) {
 }
 
 // AbortTransaction aborts the open transaction of a transactional id, as if it had timed out. Its producer
-// cannot commit it any more. It returns an error if there is no such transaction.
+// cannot commit it any more. It returns an error if there is no such transaction, or if its producer has connected directly to a real cluster.
 func (b *Broker) AbortTransaction(ctx context.Context, transactionalID string) error {
 	return b.server.Client.AbortTransaction(ctx, transactionalID)
 }

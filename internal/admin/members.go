@@ -12,8 +12,8 @@ import (
 )
 
 // RemoveMembers removes members from a group. Each is given by its id or its instance id.
-// Without ids it removes all members that are not static.
-func RemoveMembers(ctx context.Context, client *kgo.Client, group string, ids ...string) error {
+// Without ids it removes all members that are not static. It removes only those that isServed accepts.
+func RemoveMembers(ctx context.Context, client *kgo.Client, isServed func(group, memberID string) bool, group string, ids ...string) error {
 	groups, err := describeGroups(ctx, client, group)
 	if err != nil {
 		return err
@@ -23,13 +23,20 @@ func RemoveMembers(ctx context.Context, client *kgo.Client, group string, ids ..
 	}
 	members := groups[0].Members
 	for _, id := range ids {
-		if !slices.ContainsFunc(members, func(m Member) bool { return m.is(id) }) {
+		i := slices.IndexFunc(members, func(m Member) bool { return m.is(id) })
+		if i < 0 {
 			return notFound("group %q has no member with the id or instance id %q", group, id)
+		}
+		if !isServed(group, members[i].ID) {
+			return notFound("the member %q of group %q is no client of this gateway", id, group)
 		}
 	}
 	req := kmsg.NewPtrLeaveGroupRequest()
 	req.Group = group
 	for _, m := range members {
+		if !isServed(group, m.ID) {
+			continue
+		}
 		if len(ids) == 0 && m.InstanceID == "" || slices.ContainsFunc(ids, m.is) {
 			req.Members = append(req.Members, m.leaving())
 		}

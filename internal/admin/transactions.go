@@ -64,11 +64,11 @@ func describeOpen(ctx context.Context, admin *kadm.Client, ids ...string) (all [
 	return all, nil
 }
 
-// AbortTransaction aborts the open transaction of a transactional id, and returns when it has ended.
+// AbortTransaction aborts the open transaction of a transactional id, and returns when it has ended. isServed has to accept its producer.
 //
 // It sends InitProducerId with the transaction's own producer id and epoch. Without them, it would also fence a
 // program that has started again in the meantime.
-func AbortTransaction(ctx context.Context, client *kgo.Client, id string) error {
+func AbortTransaction(ctx context.Context, client *kgo.Client, isServed func(id string, producerID int64, epoch int16) bool, id string) error {
 	admin := kadm.NewClient(client)
 	open, err := describeOpen(ctx, admin, id)
 	if err != nil {
@@ -78,6 +78,9 @@ func AbortTransaction(ctx context.Context, client *kgo.Client, id string) error 
 		return notFound("the transactional id %q has no open transaction", id)
 	}
 	t := open[0]
+	if !isServed(id, t.ProducerID, t.Epoch) {
+		return notFound("the producer with the transactional id %q is no client of this gateway", id)
+	}
 	req := kmsg.NewPtrInitProducerIDRequest()
 	req.TransactionalID, req.ProducerID, req.ProducerEpoch = &id, t.ProducerID, t.Epoch
 	req.TransactionTimeoutMillis = int32(t.Deadline.Sub(t.Started).Milliseconds())

@@ -3,7 +3,7 @@
 // A Gateway takes the place of package broker at the end of the chain. Each connection of a client has its
 // own connection to the broker that the client means, so that quotas and authentication work as without a gateway.
 // Responses that name brokers get the addresses of the gateway's own ports. Apart from that, and from the
-// versions of the APIs, the package changes nothing.
+// versions of the APIs, the package changes nothing. With Options.Protected, it rejects some requests itself.
 //
 // The package does not know about faults, the journal or the verdict.
 package gateway
@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/gateway/upstream"
+	"github.com/fencepostmq/fencepost/internal/protect"
 	"github.com/fencepostmq/fencepost/internal/wire"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -41,7 +42,10 @@ type Options struct {
 	IsOwn func(*net.TCPAddr) bool
 	// TopicReplaced is called when a topic was deleted and created again, and the gateway has not seen the request.
 	TopicReplaced func(name string)
-	Log           *zap.Logger
+	// Protected is what the run with the name Run must not change. If it is nil, all requests pass.
+	Protected *protect.Cluster
+	Run       string
+	Log       *zap.Logger
 }
 
 // A Gateway is the last wire.Handler of the chain. It serves the requests for all brokers of a cluster.
@@ -49,6 +53,9 @@ type Gateway struct {
 	options      Options
 	client       *kgo.Client // for the requests of this process
 	conns        sync.Map    // *wire.Conn to *conn
+	guard        *protect.Guard
+	members      recentSet[member]
+	transactors  recentSet[transactor]
 	sent         sentBatches
 	reads        chan struct{} // has an entry for each partition that is being read
 	fetchSize    fetchSize
@@ -83,7 +90,13 @@ func New(ctx context.Context, o Options) (*Gateway, error) {
 		client.Close()
 		return nil, err
 	}
+	g.guard = o.Protected.Guard(o.Run, client)
 	return g, nil
+}
+
+// CheckChange returns a *protect.Rejection unless a client of ClientOptions may change a resource.
+func (g *Gateway) CheckChange(ctx context.Context, r protect.Resource) error {
+	return g.guard.Check(ctx, r)
 }
 
 // startTimeout is how long to wait for a cluster that has just started. It responds before it has any brokers.
@@ -224,6 +237,7 @@ func (g *Gateway) Handle(ctx context.Context, req *wire.Request) wire.Reply {
 		if init, ok := resp.(*kmsg.InitProducerIDResponse); ok && kerr.IsRetriable(kerr.ErrorForCode(init.ErrorCode)) {
 			g.retriedInits.Add(1)
 		}
+		g.rememberNewMember(req.Body, resp)
 		g.translate(req, resp)
 		return wire.Reply{Result: resp, Response: resp}
 	})
@@ -248,6 +262,11 @@ func (g *Gateway) relay(ctx context.Context, req *wire.Request, body kmsg.Reques
 	if err != nil {
 		return finish(nil, err)
 	}
+	err = g.guard.CheckRequest(ctx, body, g.TopicName)
+	if rejection, ok := errors.AsType[*protect.Rejection](err); ok {
+		return finish(wire.ErrorResponse(body, rejection.Code(), "fencepost: "+rejection.Problem()), nil)
+	}
+	g.rememberSender(req)
 	if req.Mode != wire.Pipelined {
 		return finish(c.roundTrip(req, body))
 	}

@@ -7,14 +7,13 @@ import (
 	"github.com/fencepostmq/fencepost/internal/server/backend"
 	"github.com/fencepostmq/fencepost/internal/server/listener"
 	"github.com/fencepostmq/fencepost/internal/wire"
-	"go.uber.org/zap"
 )
 
 // This file has the interfaces through which other packages add their parts. A test without such a part does not compile its libraries.
 
 // An Upstream is a real cluster, which takes the place of the brokers in memory.
 type Upstream interface {
-	Connect(host *listener.Host, log *zap.Logger) (backend.Backend, error)
+	Connect(host *listener.Host, c *Config) (backend.Backend, error)
 }
 
 // A Service has a port beside those of Kafka.

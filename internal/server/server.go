@@ -63,7 +63,7 @@ func New(c *Config) (_ *Server, err error) {
 	s := &Server{Config: c, Host: host, Bootstrap: host.Bootstrap, Listeners: host.Listeners, RestoreUsers: c.Users.Snapshot()}
 	if c.Upstream == nil {
 		s.Backend = backend.NewMemory(c.Broker)
-	} else if s.Backend, err = c.Upstream.Connect(s.Host, c.Log); err != nil {
+	} else if s.Backend, err = c.Upstream.Connect(s.Host, c); err != nil {
 		return nil, err
 	}
 	s.Faults = fault.New(c.Seed, s.Backend)

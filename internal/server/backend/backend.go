@@ -9,6 +9,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/cluster"
 	"github.com/fencepostmq/fencepost/internal/fault"
 	"github.com/fencepostmq/fencepost/internal/producer"
+	"github.com/fencepostmq/fencepost/internal/protect"
 	"github.com/fencepostmq/fencepost/internal/verdict/journal"
 	"github.com/fencepostmq/fencepost/internal/wire"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -34,8 +35,13 @@ type Backend interface {
 	IsReal() bool
 	// Memory returns the brokers in memory, or an error that says that what is not possible.
 	Memory(what string) (*broker.Broker, error)
-	// OpenClient returns a client whose requests bypass the handlers before the backend.
+	// OpenClient returns a client whose requests bypass the handlers before the backend. They bypass the protection of a real cluster, too.
+	// So before a change, its user has to ask CheckChange, ServesMember or ServesProducer.
 	OpenClient(options ...kgo.Opt) (client *kgo.Client, closeClient func(), err error)
+	CheckChange(context.Context, protect.Resource) error
+	// These report whether a client has connected to this process, and not directly to a real cluster.
+	ServesMember(group, id string) bool
+	ServesProducer(transactionalID string, producerID int64, epoch int16) bool
 
 	// These have an effect only in memory.
 	SetCrashed(id int32)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/broker"
 	"github.com/fencepostmq/fencepost/internal/fault"
+	"github.com/fencepostmq/fencepost/internal/protect"
 	"github.com/fencepostmq/fencepost/internal/verdict/journal"
 	"github.com/fencepostmq/fencepost/internal/wire"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -37,6 +38,10 @@ func (m *memory) RetriedInits() int                     { return 0 }
 func (m *memory) Settle(ctx context.Context)            { m.journal.AwaitResults(ctx) }
 func (m *memory) StopWaiting()                          {}
 func (m *memory) Close(context.Context)                 { m.Broker.Close() }
+
+func (m *memory) CheckChange(context.Context, protect.Resource) error { return nil }
+func (m *memory) ServesMember(string, string) bool                    { return true }
+func (m *memory) ServesProducer(string, int64, int16) bool            { return true }
 
 // pollInterval is how often Drain looks for Fetch requests whose clients are gone.
 const pollInterval = 50 * time.Millisecond

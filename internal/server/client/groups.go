@@ -24,7 +24,7 @@ func (c *Client) RemoveMembers(ctx context.Context, group string, members ...str
 		c.Backend.RemovePendingMembers(group)
 	}
 	return c.With(ctx, func(ctx context.Context, client *kgo.Client) error {
-		return admin.RemoveMembers(ctx, client, group, members...)
+		return admin.RemoveMembers(ctx, client, c.Backend.ServesMember, group, members...)
 	})
 }
 
@@ -43,7 +43,7 @@ func (c *Client) AbortTransaction(ctx context.Context, transactionalID string) e
 		return nil
 	}
 	return c.With(ctx, func(ctx context.Context, client *kgo.Client) error {
-		return admin.AbortTransaction(ctx, client, transactionalID)
+		return admin.AbortTransaction(ctx, client, c.Backend.ServesProducer, transactionalID)
 	})
 }
 

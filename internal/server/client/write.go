@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/protect"
 	"github.com/fencepostmq/fencepost/internal/readback"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -19,6 +20,9 @@ import (
 func (c *Client) Write(ctx context.Context, topic string, records []readback.Record) ([]readback.Record, error) {
 	if len(records) == 0 {
 		return records, nil
+	}
+	if err := c.Backend.CheckChange(ctx, protect.Resource{Kind: protect.Topic, Name: topic}); err != nil {
+		return nil, err
 	}
 	var t *target
 	if err := c.With(ctx, func(ctx context.Context, client *kgo.Client) (err error) {

@@ -29,13 +29,14 @@ func At(c *upstream.Config) server.Upstream { return connector{c} }
 
 type connector struct{ config *upstream.Config }
 
-func (c connector) Connect(host *listener.Host, log *zap.Logger) (_ backend.Backend, err error) {
+func (c connector) Connect(host *listener.Host, config *server.Config) (_ backend.Backend, err error) {
 	if unused := c.config.Unused; unused != nil {
-		log.Warn("the properties file has no effect", zap.String("problem", unused.Problem), zap.String("try", unused.Try))
+		config.Log.Warn("the properties file has no effect", zap.String("problem", unused.Problem), zap.String("try", unused.Try))
 	}
 	r := new(realCluster)
 	r.Gateway, err = gateway.New(context.Background(), gateway.Options{
-		Upstream: c.config, NewBroker: host.ListenFor, SetReachable: host.SetReachable, IsOwn: host.IsOwn, Log: log,
+		Upstream: c.config, NewBroker: host.ListenFor, SetReachable: host.SetReachable, IsOwn: host.IsOwn, Log: config.Log,
+		Protected: config.Protected, Run: config.Run,
 		TopicReplaced: func(name string) { r.journal.DeleteTopic(name) }, // the journal does not exist yet
 	})
 	if err != nil {
