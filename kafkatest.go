@@ -181,9 +181,6 @@ func Settle(d time.Duration) Option { return kafkatest.Settle(d) }
 // Strict is [kafkatest.Strict].
 func Strict() Option { return kafkatest.Strict() }
 
-// SweepAll is [kafkatest.SweepAll].
-func SweepAll() SweepOption { return kafkatest.SweepAll() }
-
 // SweepAllow is [kafkatest.SweepAllow].
 func SweepAllow(entries ...string) SweepOption { return kafkatest.SweepAllow(entries...) }
 

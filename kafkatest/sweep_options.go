@@ -6,7 +6,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/ended"
 )
 
-// A SweepOption configures [github.com/fencepostmq/fencepost/virtual.Sweep], and the sweeps of the package fencepost.
+// A SweepOption configures [github.com/fencepostmq/fencepost/virtual.Sweep], and SweepCommand of the package fencepost.
 type SweepOption func(*sweepConfig)
 
 type sweepConfig = ended.Settings[Option]
@@ -43,11 +43,4 @@ func SweepDelay(d time.Duration) SweepOption {
 // SweepBroker starts each broker with these options.
 func SweepBroker(options ...Option) SweepOption {
 	return func(c *sweepConfig) { c.Broker = append(c.Broker, options...) }
-}
-
-// SweepAll gives fencepost.Sweep some more cells: an outage of three seconds, a batch that is lost with
-// its leader, and faults on OffsetCommit and EndTxn with one broker. They are not the default, because a test that gives up in them fails its t.
-// It still lacks long-outage, the faults in one partition, and end_txn/after/delay. virtual.Sweep always has them all.
-func SweepAll() SweepOption {
-	return func(c *sweepConfig) { c.All = true }
 }

@@ -50,7 +50,6 @@ import (
 //	    Deleted bool
 //	    Notes, Limits []string
 //	    Seed uint64
-//	    ExactlyOnce bool             // deprecated: use State
 //	Groups []struct                  // one for each consumer group and topic
 //	    Name, Topic string
 //	    Consumed, ReadAgain, Skipped, Lag int
@@ -63,7 +62,6 @@ import (
 //	Notes []string                   // they fail nothing
 //	Limits []string                  // what could not be judged
 //	Seed uint64
-//	ExactlyOnce bool                 // deprecated: use State
 type Verdict = verdict.Report
 
 // Query selects what Broker.Verdict reports. The zero value asks for all topics, without

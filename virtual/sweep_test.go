@@ -17,6 +17,8 @@ var (
 	strict     = []kafkatest.Option{kafkatest.Strict()}
 	wide       = []kafkatest.Option{kafkatest.Topic("wide", 2)}
 	longOutage = []string{"long-outage"}
+	lostAck    = []string{"produce/after/disconnect/first"}
+	duplicates = threeOrders(sendOnce, kgo.DisableIdempotentWrite())
 )
 
 var sweeps = map[string]struct {
@@ -51,6 +53,13 @@ var sweeps = map[string]struct {
 	"no idempotence": {produce: threeOrders(sendOnce, kgo.DisableIdempotentWrite()), want: []string{
 		`duplicated: with the fault "drop after produce`, `duplicated: with the fault "delay 1m0s after produce`, "remove kgo.DisableIdempotentWrite",
 	}},
+	"an allowed outcome":      {produce: duplicates, only: lostAck, option: kafkatest.SweepAllow("disconnect=duplicated"), passes: true},
+	"another allowed outcome": {produce: duplicates, only: lostAck, option: kafkatest.SweepAllow("disconnect=missing"), want: []string{"duplicated: "}},
+	"another allowed cell":    {produce: duplicates, only: lostAck, option: kafkatest.SweepAllow("produce/before/*"), want: []string{"duplicated: "}},
+	"ignores an error in an outage": {
+		produce: threeOrders(ignoreError, kgo.DisableIdempotentWrite(), kgo.RecordRetries(1), kgo.MetadataMinAge(10*time.Millisecond)),
+		only:    []string{"produce/before/outage"}, want: []string{`missing: with the fault "error NOT_LEADER_OR_FOLLOWER before produce for=3s`},
+	},
 	"ignores an error": {produce: threeOrders(ignoreError), only: []string{"produce"}, want: []string{
 		`missing: with the fault "error INVALID_RECORD before produce`, "check the result of each send",
 	}},
@@ -185,7 +194,7 @@ var sweeps = map[string]struct {
 	},
 	"missing topic": {produce: threeOrders(sendOnce, kgo.DefaultProduceTopic("other")), want: []string{`kafkatest.Topic("other", 1)`}},
 	"no record":     {produce: func(context.Context, *kafkatest.Broker) error { return nil }, want: []string{"produced nothing"}},
-	"no cell":       {produce: threeOrders(sendOnce), only: []string{"dorp"}, want: []string{"leave no cell"}},
+	"no cell":       {produce: threeOrders(sendOnce), only: []string{"dorp"}, want: []string{`SweepOnly("dorp") matches no cell`, "leave no cell"}},
 	"a port":        {produce: threeOrders(sendOnce), broker: []kafkatest.Option{kafkatest.Listen("127.0.0.1:0")}, want: []string{"uses the network"}},
 }
 

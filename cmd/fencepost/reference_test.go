@@ -32,10 +32,8 @@ func TestReference(t *testing.T) {
 	if diff := cmp.Diff(strings.Split(want, "\n"), strings.Split(strings.ReplaceAll(string(got), "\r\n", "\n"), "\n")); diff != "" {
 		t.Errorf("docs/commands.md differs (-code +page): go test ./cmd/fencepost -run Reference -update\n%s", diff)
 	}
-	for _, hidden := range []string{"`check", "`man", "`demo service", "`--progress"} {
-		if strings.Contains(want, hidden) {
-			t.Errorf("the reference has %s`, which is hidden", hidden)
-		}
+	if strings.Contains(want, "`demo service") {
+		t.Error("the reference has `demo service`, which is hidden")
 	}
 }
 

@@ -63,7 +63,6 @@ If the report is good but the program fails, the exit code is the program's.`,
 	cmd.SetVersionTemplate(thisVersion().String())
 	cmd.AddCommand(newDemo(), newInit(), newSweep(), newExplain(), newFaults(), newVerdict(), newEvents(), newRecords(), newBrokers(), newLeader(), newRebalance(),
 		newGroups(), newPositions(), newTransactions(), newWait(), newTopics(), newReset(), newCompact(), newExpire(), newUsers(), newDocs(), newVersion())
-	addDeprecated(cmd)
 	return cmd
 }
 

@@ -15,7 +15,6 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost"
-	"github.com/google/go-cmp/cmp"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"go.uber.org/zap"
@@ -377,30 +376,6 @@ func TestFaultOnNode(t *testing.T) {
 		t.Errorf("the rule fired %d times, want once", fired)
 	}
 	b.CheckExactlyOnce(t, "orders")
-}
-
-func TestSweepCellsOfCluster(t *testing.T) {
-	one := fencepost.Workload{Produces: 1, HandledProduces: 1, Inits: 1, HandledInits: 1}
-	several := one
-	several.Brokers, several.Commits, several.TxnEnds = 3, 1, 1
-	var added []string
-	for _, c := range fencepost.SweepCells(several, time.Second) {
-		if c.Fault == "crash" || c.Fault == "move" {
-			added = append(added, c.Rule)
-		}
-	}
-	want := []string{
-		"crash 500ms before produce attempt=1", "move before produce attempt=1", "crash 500ms after produce attempt=1", "move after produce attempt=1",
-		"crash 500ms before init_producer_id", "crash 500ms after init_producer_id",
-		"crash 500ms before offset_commit", "crash 500ms before end_txn", "move before offset_commit", "move before end_txn",
-		"crash 500ms after offset_commit", "crash 500ms after end_txn", "move after offset_commit", "move after end_txn",
-	}
-	if diff := cmp.Diff(want, added); diff != "" {
-		t.Errorf("rules of several brokers (-want +got):\n%s", diff)
-	}
-	if a, b := len(fencepost.SweepCells(one, time.Second)), len(fencepost.SweepCells(several, time.Second)); a+len(want) != b {
-		t.Errorf("one broker has %d cells and three have %d", a, b)
-	}
 }
 
 // TestVerdictAfterCrashes compares the verdict with the log, because a client without idempotence may

@@ -108,20 +108,3 @@ func sweepLargeRecord(t *testing.T) {
 	sweepProducer(t, send, "exactly-once", kgo.ProducerBatchCompression(kgo.GzipCompression()),
 		kgo.MetadataMinAge(backoff), kgo.RetryBackoffFn(func(int) time.Duration { return backoff }))
 }
-
-func consumeOneOrder(t *testing.T, b *fencepost.Broker) {
-	if err := b.Write(t.Context(), "orders", "o-1"); err != nil {
-		t.Fatal(err)
-	}
-	client, err := kgo.NewClient(kgo.SeedBrokers(b.Addr()), kgo.ConsumerGroup("billing"), kgo.ConsumeTopics("orders"), kgo.DisableAutoCommit())
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer client.Close()
-	if n := client.PollFetches(t.Context()).NumRecords(); n != 1 {
-		t.Fatalf("%d records, want 1", n)
-	}
-	if err := client.CommitUncommittedOffsets(t.Context()); err != nil {
-		t.Fatal(err)
-	}
-}

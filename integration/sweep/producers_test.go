@@ -3,22 +3,18 @@ package sweep_test
 import (
 	"encoding/json"
 	"fmt"
-	"maps"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
-	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
-	"github.com/fencepostmq/fencepost/internal/testkit/tier"
-	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 // A sweepCell is a cell in the JSON output of a sweep.
 type sweepCell struct {
-	fencepost.Cell
+	cell.Cell
 	Outcome  string `json:"outcome"`
 	Breaks   bool   `json:"breaks"`
 	ExitCode int    `json:"exit_code"`
@@ -135,153 +131,6 @@ func TestSweepCommand(t *testing.T) {
 			}
 		})
 	}
-}
-
-// A fakeT is a test for Sweep that records the errors of its subtests.
-type fakeT struct {
-	testing.TB
-	name     string
-	parent   *fakeT
-	cleanups []func()
-	errors   []string
-	subtests []*fakeT
-}
-
-func (c *fakeT) Helper() {}
-
-func (c *fakeT) Cleanup(f func()) { c.cleanups = append(c.cleanups, f) }
-
-func (c *fakeT) Failed() bool { return len(c.errors) > 0 }
-
-func (c *fakeT) Errorf(f string, a ...any) { c.errors = append(c.errors, fmt.Sprintf(f, a...)) }
-
-func (c *fakeT) Fatalf(f string, a ...any) { c.Errorf(f, a...); panic(c) }
-
-func (c *fakeT) Logf(string, ...any) {}
-
-func (c *fakeT) Run(name string, f func(*fakeT)) bool {
-	part := &fakeT{TB: c.TB, name: name, parent: c}
-	c.subtests = append(c.subtests, part)
-	defer func() {
-		for i := len(part.cleanups) - 1; i >= 0; i-- {
-			part.cleanups[i]()
-		}
-	}()
-	func() {
-		defer func() {
-			if p := recover(); p != nil && p != any(part) {
-				panic(p)
-			}
-		}()
-		f(part)
-	}()
-	return !part.Failed()
-}
-
-// TestSweepInGo compares the result of each subtest with the records in the log.
-func TestSweepInGo(t *testing.T) {
-	tier.Need(t, tier.EndToEnd)
-	t.Parallel()
-	for _, c := range []struct {
-		name    string
-		options []kgo.Opt
-		broken  bool
-	}{
-		{"idempotent", nil, false},
-		{"not idempotent", []kgo.Opt{kgo.DisableIdempotentWrite()}, true},
-	} {
-		t.Run(c.name, func(t *testing.T) {
-			t.Parallel()
-			whole := &fakeT{TB: t}
-			logs := map[string]string{}
-			fencepost.Sweep(whole, func(part *fakeT, b *fencepost.Broker) {
-				produceOneByOne(part, b, c.options...)
-				logs[part.name] = readLogState(part, b)
-			}, fencepost.SweepSkip("fatal", "delay"), fencepost.SweepBroker(fencepost.Topic("orders", 1), fencepost.Seed(42)))
-			if len(whole.errors) > 0 || len(whole.subtests) < 20 {
-				t.Fatalf("%d subtests: %v", len(whole.subtests), whole.errors)
-			}
-			for _, part := range whole.subtests {
-				if good := logs[part.name] == "exactly once"; good == part.Failed() {
-					t.Errorf("%s: the log is %q, and the errors are %v", part.name, logs[part.name], part.errors)
-				}
-				duplicated, lostAck := logs[part.name] == "duplicated", parseCell(part.name).Phase == "after"
-				if duplicated && !c.broken || !duplicated && c.broken && lostAck { // on a busy machine, more are duplicated
-					t.Errorf("%s: the log is %q", part.name, logs[part.name])
-				}
-			}
-		})
-	}
-}
-
-// TestSweepAll runs the cell with an outage, which only SweepAll adds.
-func TestSweepAll(t *testing.T) {
-	tier.Need(t, tier.EndToEnd)
-	t.Parallel()
-	const outage = "produce/before/outage/first"
-	waits := func(part *fakeT, b *fencepost.Broker) { produceOneByOne(part, b) }
-	ignoresError := func(part *fakeT, b *fencepost.Broker) {
-		cl, err := kgo.NewClient(append(commandtest.FastRetries(), kgo.SeedBrokers(b.Addr()), kgo.DefaultProduceTopic("orders"), kgo.DisableIdempotentWrite(), kgo.RecordRetries(1))...)
-		if err != nil {
-			part.Fatalf("%v", err)
-		}
-		defer cl.Close()
-		cl.ProduceSync(part.Context(), kgo.StringRecord("value"))
-	}
-	for name, c := range map[string]struct {
-		test    func(*fakeT, *fencepost.Broker)
-		options []fencepost.SweepOption
-		want    map[string]bool // whether each subtest fails
-	}{
-		"without the option":               {waits, nil, map[string]bool{"no faults": false}},
-		"a producer that waits":            {waits, []fencepost.SweepOption{fencepost.SweepAll()}, map[string]bool{"no faults": false, outage: false}},
-		"a producer that ignores an error": {ignoresError, []fencepost.SweepOption{fencepost.SweepAll()}, map[string]bool{"no faults": false, outage: true}},
-	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			whole, got := &fakeT{TB: t}, map[string]bool{}
-			fencepost.Sweep(whole, c.test, append(c.options, fencepost.SweepOnly("outage"), fencepost.SweepBroker(fencepost.Topic("orders", 1)))...)
-			for _, part := range whole.subtests {
-				got[part.name] = part.Failed()
-			}
-			if !maps.Equal(got, c.want) {
-				t.Errorf("the subtests fail as in %v, want %v", got, c.want)
-			}
-		})
-	}
-}
-
-func parseCell(name string) fencepost.Cell {
-	api, rest, _ := strings.Cut(name, "/")
-	phase, rest, _ := strings.Cut(rest, "/")
-	fault, position, _ := strings.Cut(rest, "/")
-	return fencepost.Cell{API: api, Phase: phase, Fault: fault, Position: position}
-}
-
-func produceOneByOne(t *fakeT, b *fencepost.Broker, options ...kgo.Opt) {
-	options = append(append(commandtest.FastRetries(), commandtest.ShortTimeouts()...), options...)
-	cl, err := kgo.NewClient(append(options, kgo.SeedBrokers(b.Addr()), kgo.DefaultProduceTopic("orders"), kgo.RetryTimeout(20*time.Second))...)
-	if err != nil {
-		t.Fatalf("%v", err)
-	}
-	defer cl.Close()
-	for i := range sweepRecords {
-		if err := cl.ProduceSync(t.Context(), kgo.KeyStringRecord(fmt.Sprintf("o-%05d", i), "value")).FirstErr(); err != nil {
-			t.Fatalf("record %d: %v", i, err)
-		}
-	}
-}
-
-func readLogState(t *fakeT, b *fencepost.Broker) string {
-	records, err := b.Records("orders")
-	if err != nil {
-		t.Fatalf("%v", err)
-	}
-	var keys []string
-	for _, r := range records {
-		keys = append(keys, string(r.Key))
-	}
-	return logState(keys)
 }
 
 // TestSweepDelay has clients send a record again because its response is late.

@@ -118,19 +118,3 @@ func TestDependencyRedisSecrets(t *testing.T) {
 		}
 	}
 }
-
-// TestDependencyRedisFormerName names tables with their email address, as the reports of an earlier release did.
-func TestDependencyRedisFormerName(t *testing.T) {
-	command := service(t, "redis-balance", "repeats")
-	t.Parallel()
-	url := servertest.Redis(t)
-	askRedis(t, url, "set", "login:zoe@example.com:tries", "1", "ex", "9000")
-	askRedis(t, url, "set", "quota:zoe@example.com:used", "1", "ex", "9000")
-	flags := []string{"sweep", "--list", "--input", "orders=" + ordersFile(t), "--dependency", "REDIS_URL=" + url, "--copy", "REDIS_URL",
-		"--env", "KEY_PREFIX=shop@example.com:", "--expect", "REDIS_URL.shop@example.com.account=at-least-once", "--ignore", "REDIS_URL.login.zoe@example.com"}
-	output, code := inProject(t, t.TempDir(), append(flags, command...)...)
-	if code != 0 || strings.Contains(output, "REDIS_URL.login") {
-		t.Errorf("exit code %d:\n%s", code, output)
-	}
-	wantMatches(t, output, "REDIS_URL.quota.used", "REDIS_URL.shop@example.com.account")
-}

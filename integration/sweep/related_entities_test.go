@@ -71,22 +71,13 @@ func TestRelatedCallsOfLaterFile(t *testing.T) {
 			t.Parallel()
 			r := sweepCommand(t, nil, []string{
 				"--in-order", inputOf(t, "placed", entityLines(10, 25, hundreds)), inputOf(t, "paid", entityLines(10, 21, hundreds)),
-				withTables(t, "files.sql"), "--ignore=parcels.version", "--only=DATABASE_URL/before/cut/1@other",
+				withTables(t, "files.sql"), "--ignore=parcels.version", "--only=" + cut,
 			}, service(t, "parcels", bug))
 			if c := wantCell(t, r, cut, outcome); c.Breaks != (bug != "") || !strings.Contains(c.Call, "(id, status)") {
 				t.Errorf("breaks is %v at %q; want the statement of a payment", c.Breaks, c.Call)
 			}
 		})
 	}
-}
-
-// TestRelatedRepeatedKind pins a cell that users have in their patterns. A sent parcel has the steps of a payment, so the cell runs only on request.
-func TestRelatedRepeatedKind(t *testing.T) {
-	tier.Need(t, tier.Full)
-	t.Parallel()
-	const cut = "DATABASE_URL/before/cut/2@sent-1"
-	r := sweepCommand(t, nil, append(parcelFlags(t, hundreds), "--only="+cut), service(t, "parcel-trail", ""))
-	wantCell(t, r, cut, cell.ExactlyOnce)
 }
 
 // TestRelatedLagWithBranches has tables with one row for each parcel that also look like a history: sent and refused parcels have different rows.

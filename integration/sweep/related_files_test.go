@@ -139,7 +139,8 @@ func TestRelatedPatterns(t *testing.T) {
 		calls           []string // how each begins
 	}{
 		{"order-view", "drops-early-payment", "@1", []string{update + ", payment = $2"}},
-		{"order-view", "drops-early-payment", "@other", []string{insert}},
+		{"order-view", "drops-early-payment", "@orders-2", []string{insert}},
+		{"order-view", "drops-early-payment", "@other", nil},
 		{"saga", "", "@1", []string{update + " WHERE id = $1 AND status = ?"}},
 		{"saga", "", "@orders-2", []string{insert, update + " WHERE id = $1 AND status = ? AND cents"}},
 		{"saga", "", "@other", nil},
@@ -161,9 +162,8 @@ func TestRelatedPatterns(t *testing.T) {
 	}
 }
 
-// TestRelatedOldNames has a service that loses a record at each cut, and excuses that with what a sweep of racing topics has printed.
-// There, the cell at the INSERT was @other.
-func TestRelatedOldNames(t *testing.T) {
+// TestRelatedExcuses has a service that loses a record at each cut, and excuses that with a pattern or a stored report.
+func TestRelatedExcuses(t *testing.T) {
 	tier.Need(t, tier.Full)
 	t.Parallel()
 	const atOrder, atPayment = "DATABASE_URL/before/cut/1@orders-2", "DATABASE_URL/before/cut/1"
@@ -172,8 +172,8 @@ func TestRelatedOldNames(t *testing.T) {
 		r = sweepRelated(t, "order-view", "drops-early-payment,skips-failures", append(ordersAndPayments(t), flag, "--only="+atOrder, "--only="+atPayment+"@1")...)
 		return r, wantCell(t, r, atOrder, cell.Lost).Breaks, wantCell(t, r, atPayment, cell.Lost).Breaks
 	}
-	t.Run("allow @other", func(t *testing.T) {
-		if _, order, payment := sweep(t, "--allow=@other"); order || !payment {
+	t.Run("allow @orders-2", func(t *testing.T) {
+		if _, order, payment := sweep(t, "--allow=@orders-2"); order || !payment {
 			t.Errorf("breaks is %v at the order and %v at the payment; want only the payment", order, payment)
 		}
 	})
@@ -183,7 +183,7 @@ func TestRelatedOldNames(t *testing.T) {
 		}
 	})
 	t.Run("baseline", func(t *testing.T) {
-		// A version without --in-order has written this report. The events of its cells are left out.
+		// In this report the cell at the INSERT is called @other. The events of its cells are left out.
 		old := commandtest.WriteFile(t, "known.json", readFile(t, "testdata/related/old-report.json"))
 		r, _, _ := sweep(t, "--baseline="+old)
 		if !r.Passed() || r.Changes.InputChanged || len(r.Changes.Bugs) != 1 {

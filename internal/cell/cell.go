@@ -20,11 +20,6 @@ type Cell struct {
 	Process string `json:"process,omitempty"` // that the fault hits, if the program has named ones
 	Request string `json:"request,omitempty"` // that the fault is at, such as POST /orders (line 12)
 	Kind    string `json:"kind,omitempty"`    // the name of the record or operation, if the fault is aimed at a further kind
-	// Alias is a second position by which patterns with @ match the cell, such as 1@other beside 2@orders-4. It may be "".
-	Alias string `json:"-"`
-
-	// Deprecated: Use Phase, Fault and Rule.
-	Place, Trouble, Sentence string `json:"-"`
 }
 
 // The phases of cells.
@@ -47,13 +42,13 @@ const (
 
 // New returns the cell with the four parts of a name, and a fault rule.
 func New(api, phase, fault, position, rule string) Cell {
-	return Cell{API: api, Phase: phase, Fault: fault, Position: position, Rule: rule}.withDeprecated()
+	return Cell{API: api, Phase: phase, Fault: fault, Position: position, Rule: rule}
 }
 
 // WithFault returns the cell that has another fault in the same process, and at the same position. It has no rule.
 func (c Cell) WithFault(api, phase, fault string) Cell {
 	other := New(api, phase, fault, c.Position, "")
-	other.Process, other.Request, other.Kind, other.Alias = c.Process, c.Request, c.Kind, c.Alias
+	other.Process, other.Request, other.Kind = c.Process, c.Request, c.Kind
 	return other
 }
 
@@ -66,7 +61,6 @@ func (c Cell) Name() string {
 }
 
 func (c Cell) nameInProcess() string {
-	c = c.withDeprecated()
 	return c.API + "/" + c.Phase + "/" + c.Fault + "/" + c.Position
 }
 
@@ -76,9 +70,6 @@ func (c Cell) nameInProcess() string {
 // and a pattern matches the cells of all kinds of records, unless it ends with one, as kill@events-9 does. The cells without a record are @1.
 // The first two parts of the name match, too, if the pattern spells them out, as offset_commit/after does.
 func (c Cell) Matches(pattern string) bool {
-	if c.Alias != "" && strings.Contains(pattern, KindSign) && c.underAlias().Matches(pattern) {
-		return true
-	}
 	if process, rest, hasProcess := strings.Cut(pattern, ":"); hasProcess && c.Process != "" {
 		return matches(process, c.Process) && c.Matches(rest)
 	}
@@ -96,12 +87,6 @@ func (c Cell) Matches(pattern string) bool {
 		parts = append(parts, route, path.Dir(name)+"/"+route)
 	}
 	return c.Process != "" && matches(pattern, c.Process) || slices.ContainsFunc(parts, func(part string) bool { return matches(pattern, part) })
-}
-
-func (c Cell) underAlias() Cell {
-	_, c.Kind, _ = strings.Cut(c.Alias, KindSign)
-	c.Position, c.Alias = c.Alias, ""
-	return c
 }
 
 // Route returns the part of the position that names the route, if the cell is at a request.

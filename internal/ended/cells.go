@@ -101,7 +101,7 @@ func LenientCells(w Workload, l Lengths) (cells []cell.Cell) {
 }
 
 // LateCommitCells returns the lenient cells in which a transaction is committed, and the response comes late. They find a program that takes
-// a timeout for a failure. fencepost.Sweep lacks them, because its test reports a timeout with t.Fatal, which no cell can allow.
+// a timeout for a failure.
 func LateCommitCells(w Workload, delay time.Duration) []cell.Cell {
 	return coordinatorCells("end_txn", cell.After, delayFault(delay), w.TxnEnds)
 }

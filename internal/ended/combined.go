@@ -10,7 +10,6 @@ import (
 )
 
 // This file has the cells of a program that ends which combine the faults of other cells. Each makes a send fail for good.
-// fencepost.Sweep lacks them, because its test cannot report an error.
 
 // second is the position of a long outage. The first Produce would show less, because no earlier batch has used a sequence.
 const second = "second"

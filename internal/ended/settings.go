@@ -13,7 +13,6 @@ import (
 // Settings are what the options of a sweep in a Go test have set. Option is kafkatest.Option, which this package cannot import.
 type Settings[Option any] struct {
 	Only, Skip []string // patterns, see Cell.Matches
-	All        bool     // also the lenient cells
 	Allow      []string // PATTERN[=OUTCOME]
 	Lengths
 	Broker []Option

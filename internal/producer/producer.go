@@ -36,7 +36,7 @@ const (
 // ParsePolicy parses "reject" or "accept".
 func ParsePolicy(s string) (Policy, error) {
 	for _, p := range []Policy{Reject, Accept} {
-		if s == p.String() || p == Reject && s == deprecatedReject {
+		if s == p.String() {
 			return p, nil
 		}
 	}

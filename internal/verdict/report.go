@@ -89,9 +89,6 @@ type Report struct {
 	// Limits lists what could not be judged.
 	Limits []string `json:"limits,omitempty"`
 
-	// Deprecated: Use State.
-	ExactlyOnce bool `json:"exactly_once"`
-
 	final     bool // see Query
 	undecided bool // see Undecided
 	wasReset  bool // see WasReset
@@ -149,9 +146,6 @@ type Topic struct {
 	Doubts   []Doubt   `json:"doubts"`           // what would make "exactly once" untrue
 	Notes    []string  `json:"notes,omitempty"`  // what is worth knowing and fails nothing
 	Limits   []string  `json:"limits,omitempty"` // what could not be judged
-
-	// Deprecated: Use State.
-	ExactlyOnce bool `json:"exactly_once"`
 
 	severalPartitions bool   // the topic has several partitions
 	read              bool   // by a consumer group

@@ -36,5 +36,4 @@ func (r *Report) Summarize() {
 			r.State = state
 		}
 	}
-	r.setDeprecated()
 }

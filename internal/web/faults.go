@@ -161,8 +161,7 @@ func readRule(w http.ResponseWriter, r *http.Request) (string, error) {
 
 // newRule is the body of POST /faults in JSON.
 type newRule struct {
-	Text     *string `json:"rule"`
-	Sentence *string `json:"sentence"` // see useDeprecated
+	Text *string `json:"rule"`
 }
 
 // ruleText returns the text of the rule in {"rule": "..."}.
@@ -173,9 +172,6 @@ func ruleText(body []byte) (string, error) {
 	err := d.Decode(&rule)
 	if _, more := d.Token(); err == nil && more != io.EOF {
 		err = errors.New("there is text after the object")
-	}
-	if err == nil {
-		err = rule.useDeprecated()
 	}
 	if err == nil && rule.Text == nil {
 		err = errors.New(`missing field "rule"`)

@@ -1,4 +1,4 @@
-// These tests sweep the same producer in real and in virtual time. They are in testdata, because the first takes minutes.
+// These tests sweep the same producer in real and in virtual time. They are in testdata, because the first takes a minute.
 package producer
 
 import (
@@ -6,19 +6,10 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/fencepostmq/fencepost/virtual"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
-
-func TestOneAtATime(t *testing.T) {
-	fencepost.Sweep(t, func(t *testing.T, b *kafkatest.Broker) {
-		if err := produce(t.Context(), kgo.SeedBrokers(b.Addr())); err != nil {
-			t.Fatal(err)
-		}
-	}, kafkatest.SweepSkip("fatal"), kafkatest.SweepBroker(kafkatest.Topic("orders", 1)))
-}
 
 func TestRealTime(t *testing.T) {
 	virtual.Sweep(t, func(ctx context.Context, b *kafkatest.Broker) error {

@@ -59,7 +59,6 @@ func (b *Baseline) FindSteps(probe *recording.Recording) {
 		if !probe.Survey.LacksActs {
 			b.Alone, b.AloneFed, b.AloneRun = story.NewRun(probe.Acts, &probe.Trace), probe.Fed, probe.Name
 		}
-		profile.NamesLaterFiles = slices.ContainsFunc(probe.Acts, namesLaterFile)
 		for n, k := range profile.Kinds {
 			if acts, ok := probe.Survey.Alone[k.Record]; ok && !b.isWrittenOnlyInProbe(acts, k) {
 				profile.Kinds[n].Steps = b.stepsOfRecord(k.Record, acts, probe)
@@ -69,7 +68,6 @@ func (b *Baseline) FindSteps(probe *recording.Recording) {
 	for n := range profile.Kinds {
 		b.markSteps(n)
 	}
-	b.numberAsOther(probe)
 	if other := b.otherWrites(profile.Kinds); other != nil {
 		profile.Kinds = append(profile.Kinds, trial.Kind{Name: trial.OtherWrites, Label: "other writes", Record: trial.AnyRecord, Steps: other})
 	}
@@ -365,37 +363,6 @@ func atWork(acts []trace.Act) []trace.Act {
 		return acts[:stop]
 	}
 	return acts
-}
-
-func namesLaterFile(a trace.Act) bool { return a.ByWords != nil }
-
-// needsOrder reports whether the steps of a kind are known only because the files are fed in order. probe may be nil.
-func needsOrder(k *trial.Kind, probe *recording.Recording) bool {
-	if k.IsEarlier {
-		return true
-	}
-	if probe == nil {
-		return false
-	}
-	return isNamedEarly(probe.Acts, k.Record) || slices.ContainsFunc(probe.Survey.Alone[k.Record], namesLaterFile)
-}
-
-// numberAsOther sets Step.OtherNumber for the writes that would belong to no kind without the order of the files.
-func (b *Baseline) numberAsOther(probe *recording.Recording) {
-	all := b.Profile.Kinds
-	known := lists.Filter(all, func(k trial.Kind) bool { return !needsOrder(&k, probe) })
-	if len(known) == len(all) {
-		return
-	}
-	numbers := map[string]int{} // by the key of a step
-	for _, s := range b.otherWrites(known) {
-		numbers[s.Key()] = s.Number
-	}
-	for _, k := range all {
-		for i := range k.Steps {
-			k.Steps[i].OtherNumber = numbers[k.Steps[i].Key()]
-		}
-	}
 }
 
 // otherWrites returns the calls that write without faults, and that belong to none of some kinds, such as a write of collected rows on a timer.

@@ -113,8 +113,6 @@ type Fault struct {
 	// OnlyWarns says that nothing in its cells fails a sweep, unless --forbid has its name. Every new kind of fault must have it,
 	// because no test of ours shows that all correct programs pass its cells.
 	OnlyWarns bool
-	// HasQuietNotes makes the notes of its cells Quiet, because they were added after users had come to rely on a sweep without warnings.
-	HasQuietNotes bool
 
 	// Lenient reports whether a cell must not surprise a user whose sweep passes without it: what allows or skips a kill covers it, in front of
 	// a real cluster it runs only on request, and it is not reached if it cannot be set up. It may be nil.

@@ -47,9 +47,7 @@ func cellsOfKind(profile *trial.Profile, kind int) (all []trial.Trial) {
 			if isRedundant(profile, trial.PointsAt(steps, s.Dependency), t) {
 				continue
 			}
-			t.IsRedundant = repeatsEarlier && !repeatedKindGetsCell(steps, i, t)
-			// If words name later files, only the order may show that two kinds have the same steps. Users have patterns for the cells of both.
-			if t.IsRedundant && !profile.NamesLaterFiles {
+			if repeatsEarlier && !repeatedKindGetsCell(steps, i, t) {
 				continue
 			}
 			all = append(all, t)

@@ -40,7 +40,6 @@ func readsJSON(profile *trial.Profile) bool {
 func readableInputFault(name string, applies func(*trial.Profile) bool, recordFor func(*baseline.Baseline) readableRecord) *Fault {
 	f := badInputFault(name, nil)
 	f.Applies, f.AtRequest, f.MayGiveUp, f.BlockNote = applies, nil, true, note.AnyBlock
-	f.HasQuietNotes = true
 	f.Aim.Compare = lostUnlessRegrouped
 	f.Parts = func(c cell.Cell) []cell.Cell {
 		return []cell.Cell{c.WithFault(c.API, c.Phase, cell.Garbage)}

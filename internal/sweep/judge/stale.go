@@ -17,7 +17,8 @@ import (
 
 // This file has the problems that only the snapshots show.
 
-// An Alias is a name that the same damage has without snapshots, or after a part of its fault. Users have such names in --allow and in earlier reports.
+// An Alias is a name that the same damage has without snapshots, or after a part of its fault. The report of --baseline may have that name.
+// Its reader cannot migrate it, because only the evidence of a run shows that it is the same damage.
 type Alias struct {
 	Outcome   cell.Outcome
 	Direction string
@@ -34,7 +35,7 @@ func aliasesOfReference(s compare.Subject) []Alias {
 }
 
 // aliasesOf returns the outcomes that a stale row would have if only the final rows were compared.
-// For example, a lost update is then a wrong value, and a user may have allowed it under that name.
+// For example, a lost update is then a wrong value, and a stored report may know it under that name.
 func aliasesOf(e *cause.Evidence) []Alias {
 	s := e.Stale()
 	if s == nil && len(e.Finding.Subjects) > 0 {
@@ -43,7 +44,7 @@ func aliasesOf(e *cause.Evidence) []Alias {
 		return nil
 	}
 	if !e.IsRetriedLate {
-		if s.Stale.IsLostDelete() { // it looks like an extra row, but a user who allows duplicates does not mean this
+		if s.Stale.IsLostDelete() { // it looks like an extra row
 			return []Alias{{Outcome: cell.Duplicated}, {Outcome: cell.Unexpected}}
 		}
 		isRowMissing := s.Field == "" && !s.Stale.Keeps
@@ -53,12 +54,12 @@ func aliasesOf(e *cause.Evidence) []Alias {
 	}
 	tooHigh, tooLow := phrase.Direction(true), phrase.Direction(false)
 	return []Alias{
-		{Outcome: cell.WrongValue, Allows: true},
-		{Outcome: cell.WrongValue, Direction: tooHigh, Allows: true},
-		{Outcome: cell.WrongValue, Direction: tooLow, Allows: true},
-		{Outcome: cell.Unexpected, Allows: true},
-		{Outcome: cell.Outcome(e.Finding.Kind), Allows: true},
-		{Outcome: cell.Duplicated, Allows: e.IsAggregate || e.IsRetriedLate}, // an old last value that is greater
+		{Outcome: cell.WrongValue},
+		{Outcome: cell.WrongValue, Direction: tooHigh},
+		{Outcome: cell.WrongValue, Direction: tooLow},
+		{Outcome: cell.Unexpected},
+		{Outcome: cell.Outcome(e.Finding.Kind)},
+		{Outcome: cell.Duplicated}, // an old last value that is greater
 	}
 }
 

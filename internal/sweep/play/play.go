@@ -167,7 +167,7 @@ func (p *Player) config(at Setting) *stage.Config {
 		Together: s.Listen != "", SharesPorts: s.RequestFile != nil && len(s.Members) > 1, Target: t.Process, Habits: s.Habits, Patience: at.Baseline.Pace.StallTime(s.Timers, false),
 		KeepsActs: len(s.Inputs) > 0 || s.RequestFile != nil || len(s.Processes) > 0,
 		Setup:     s.Setup, Teardown: s.Teardown, Effects: s.Effects, Signal: s.Signal, Templates: s.TemplateFiles, NumbersInstances: s.Instances > 0,
-		Input: s.Input, Aggregates: s.AggregateNames(), Promised: s.PromisedNames(),
+		Input: s.Input, Aggregates: s.AggregateNames(),
 		Servers: s.Servers, Polls: at.Baseline.Polls(), OtherIDs: t.OtherIDs, Background: s.Background,
 		ComparesKeys: func(name string) bool { return s.HasOnlyKeys || slices.Contains(s.Copies, name) },
 		SharesTopic:  !p.isSingle(), Startup: at.Baseline.Pace.Startup, Timeout: p.clock.limit, Stdout: at.Stdout, Stderr: at.Stderr,

@@ -878,7 +878,7 @@ components:
       anyOf:
         - {type: [string, "null"]}
         - {type: object, required: [base64], properties: {base64: {type: string}}}
-    NewRule: {type: object, oneOf: [{required: [rule]}, {required: [sentence]}], properties: {rule: {type: string}, sentence: {type: string, deprecated: true, description: Use rule.}}}
+    NewRule: {type: object, required: [rule], properties: {rule: {type: string}}}
     Rule:
       type: object
       required: [rule, description, seen, matched, fired, no_effect, held]
@@ -952,7 +952,6 @@ components:
         text: {type: string, description: "All of this as the command prints it, for people."}
         seed: {type: integer, minimum: 0, description: The seed of the fault rules.}
         state: {$ref: "#/components/schemas/State"}
-        exactly_once: {type: boolean, deprecated: true, description: Use state.}
         topics: {type: array, items: {$ref: "#/components/schemas/TopicVerdict"}}
         ignored: {type: array, items: {type: string}, description: The topics with batches that were not judged.}
         notes: {type: array, items: {type: string}, description: "What is worth knowing about the run, such as a declared topic that stayed empty."}
@@ -978,7 +977,6 @@ components:
         deleted: {type: boolean, description: The topic was deleted. The verdict is from right before.}
         seed: {type: integer, minimum: 0}
         state: {$ref: "#/components/schemas/State"}
-        exactly_once: {type: boolean, deprecated: true, description: Use state.}
         pending: {type: integer, minimum: 0, description: "Records that a client may still send again, or that are in an open transaction."}
         expected: {type: integer, minimum: 0, description: The expected number of records.}
         counts: {$ref: "#/components/schemas/Counts"}

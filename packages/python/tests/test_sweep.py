@@ -63,10 +63,9 @@ while True:
 """
 
 
-@pytest.mark.filterwarnings("error::fencepost.FencepostWarning")
-def test_later_note_is_only_printed(capsys):
-    sweep(
-        [sys.executable, "-c", LEDGER, "{dir}/ledger.db"], input={"orders": [{"id": f"o-{n}"} for n in range(6)]},
-        effects='sqlite3 -cmd ".timeout 5000" {dir}/ledger.db "select id from ledger"', only="empty-object",
-    )
-    assert "blocks its partition" in (printed := capsys.readouterr().err) and "(--forbid any-block)" in printed
+def test_note_of_a_bad_record_is_a_warning():
+    with pytest.warns(FencepostWarning, match=r"blocks its partition.*\(--forbid any-block\)"):
+        sweep(
+            [sys.executable, "-c", LEDGER, "{dir}/ledger.db"], input={"orders": [{"id": f"o-{n}"} for n in range(6)]},
+            effects='sqlite3 -cmd ".timeout 5000" {dir}/ledger.db "select id from ledger"', only="empty-object",
+        )

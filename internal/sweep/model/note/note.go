@@ -73,18 +73,13 @@ func (n Note) IsAboutRealData() bool {
 	return slices.Contains([]string{Bypass, Outside, NoCopy, RealData, CopyOff, OriginalChanged, UnixSocket, SetupServer}, n.Name)
 }
 
-// Names lists the notes that can be forbidden. A new one belongs after AnyBlock.
-var Names = append(slices.Clip(loudNames), AnyBlock, Unproven)
-
-// HasQuietName reports whether a note is Quiet wherever it comes from.
-func HasQuietName(n Note) bool { return !slices.Contains(loudNames, n.Name) }
-
-// loudNames are the notes that raise a warning in Python. The list never grows, because such a warning fails a test under -W error.
-var loudNames = []string{
+// Names lists the notes that can be forbidden.
+var Names = []string{
 	Unserved, UnknownTopic, EmptyTopic, Uncommitted, Blocked, Stale, Teardown, Bypass, Twice, NewTopic, Undecided,
 	Repeated, GivenUp, StillFailing, Idle, FailingCall, Moved, Doubled, Registry, Outside,
 	NoEffect, NoConfirmation, Differs, Background, Expired, NoCopy, NoRecord, Sigterm, Rebalance, Order,
 	RealData, SharedKey, Resent, TopicOrder, Keys, CopyOff, Refused, LowCommit, OriginalChanged, UnixSocket, SetupServer,
+	AnyBlock, Unproven,
 }
 
 // WithoutFaults returns what the user should know about two runs without faults.
@@ -228,8 +223,7 @@ type Note struct {
 	Name      string `json:"name"` // for --forbid
 	Text      string `json:"text"`
 	Forbidden bool   `json:"forbidden,omitempty"`
-	Quiet     bool   `json:"quiet,omitempty"` // a package for tests only prints it, and raises no warning
-	IsExempt  bool   `json:"-"`               // --forbid does not count it, because only a fault has shown it at which a program may give up
+	IsExempt  bool   `json:"-"` // --forbid does not count it, because only a fault has shown it at which a program may give up
 
 	Brief       string `json:"-"` // in place of Text where a finding tells the rest, or ""
 	ForbiddenBy string `json:"-"` // the value of --forbid, if that is not Name

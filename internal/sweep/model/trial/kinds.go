@@ -47,8 +47,6 @@ type Step struct {
 	Dependency string // "" for a Produce
 	Topic      string
 	Number     int // among the calls to the dependency, from 1
-	// OtherNumber is its Number among the writes that belong to a kind only if the files are fed in order, or 0. Patterns know those as @other, too.
-	OtherNumber int
 
 	HasCells bool // the usual cells, whose names have no @, already hit it
 	IsRelays bool // it sends a row of an outbox, or marks that
@@ -158,9 +156,6 @@ func (pr *Profile) AtStep(k *Kind, s Step, phase, fault string, action Action) T
 	if s.Topic == "" {
 		point := Point{Dependency: s.Dependency, Phase: phase, Call: s.Point}
 		t := Trial{Cell: cell.New(s.Dependency, phase, fault, strconv.Itoa(s.Number), ""), Point: point, Action: action}
-		if s.OtherNumber > 0 {
-			t.Alias = strconv.Itoa(s.OtherNumber) + cell.KindSign + OtherWrites
-		}
 		return t.At(k.Name, k.Record)
 	}
 	at := cell.FirstRequest

@@ -46,9 +46,6 @@ type Profile struct {
 	// GetsInputAtOnce says that the program has exited in the run that feeds records one at a time, and has got the rest at its restart.
 	GetsInputAtOnce bool
 
-	// NamesLaterFiles says that some call has the word of a record whose file is still closed.
-	NamesLaterFiles bool
-
 	HasJSONInput bool // each input topic has JSON objects
 
 	HasWords  bool // some output is traced to the input by its words

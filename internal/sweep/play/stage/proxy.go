@@ -56,12 +56,6 @@ func (s *Stage) startProxy(server *dependency.Server) (*Proxy, error) {
 		Carries:     s.valuesCarry,
 		IsOfInput:   func(values [][]byte) bool { return s.filter.isOfInput(recordOf(values)) },
 		SkipTable:   func(name string) bool { return p.ignores(p.prefix + name) },
-		ChooseName: func(name, former string) string {
-			if usesFormerName(slices.Concat(s.Kafka.Server.Journal.Criteria().Ignore, c.Promised, c.Aggregates), p.prefix+name, p.prefix+former) {
-				return former
-			}
-			return name
-		},
 		ThinsCalls:  c.ThinsCalls,
 		Connections: s.connections,
 		Listen:      s.Commands.machine.Listen,

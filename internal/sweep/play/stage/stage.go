@@ -44,7 +44,6 @@ type Config struct {
 
 	Input      *spec.Input
 	Aggregates []string // the user's names of the sinks that hold updates
-	Promised   []string // and of those that --expect names
 	Servers    []*dependency.Server
 	Polls      map[string][]string // by dependency, the shapes of calls that are no work
 	Background *compare.Background // may be nil

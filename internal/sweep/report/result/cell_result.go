@@ -107,15 +107,6 @@ func (c *CellResult) noteOf(p *Problem) note.Note {
 	return note.Note{Name: p.noteName, Text: text, Brief: string(p.Outcome) + " when " + c.WhenBriefly() + "; see the warning"}
 }
 
-// notesForResult returns the notes of a cell, which are Quiet if its fault asks for that.
-func (c *CellResult) notesForResult() []note.Note {
-	f, notes := faults.Of(c.Cell), slices.Clone(c.notes)
-	for i := range notes {
-		notes[i].Quiet = f.OnlyWarns || f.HasQuietNotes
-	}
-	return notes
-}
-
 // HasAdvice reports whether Report says what to do.
 func (c *CellResult) HasAdvice() bool { return c.hasAdvice }
 

@@ -26,7 +26,7 @@ type pastFinding struct {
 	cells []string
 }
 
-// pastFindings reads the grouping of a report. In an older one, a problem does not have the number of its finding.
+// pastFindings reads the grouping of a report.
 func pastFindings(earlier *Result) []pastFinding {
 	all := make([]pastFinding, len(earlier.Findings)+1) // the last has what belongs to none
 	for _, c := range earlier.Cells {
@@ -34,19 +34,14 @@ func pastFindings(earlier *Result) []pastFinding {
 			if !p.IsBug() {
 				continue
 			}
-			i := p.Number - 1
-			if i < 0 || i >= len(earlier.Findings) {
-				i = slices.IndexFunc(earlier.Findings, func(f Finding) bool { return f.mayHave(&p, c.Name()) })
+			f := &all[len(all)-1]
+			if p.Number >= 1 && p.Number <= len(earlier.Findings) {
+				f = &all[p.Number-1]
 			}
-			f := &all[(i+len(all))%len(all)]
 			f.bugs, f.cells = text.AppendNew(f.bugs, bugOf(p, c.Cell)), text.AppendNew(f.cells, c.Name())
 		}
 	}
 	return slices.DeleteFunc(all, func(f pastFinding) bool { return f.bugs == nil })
-}
-
-func (f *Finding) mayHave(p *Problem, cell string) bool {
-	return f.IsBug() && f.Outcome == p.Outcome && slices.Contains(f.Cells, cell) && (len(f.Sinks) == 0 || slices.Contains(f.Sinks, p.Sink))
 }
 
 // Of returns the change of a bug.

@@ -5,11 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 
-	"github.com/fencepostmq/fencepost/internal/cell"
-	"github.com/fencepostmq/fencepost/internal/sweep/compare/phrase"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
@@ -61,13 +58,7 @@ func parseEarlier(data []byte) (*Result, error) {
 	case len(r.Cells) == 0:
 		return nil, errors.New("that sweep has run no cell")
 	}
-	for _, c := range r.Cells {
-		for i := range c.Problems {
-			if p := &c.Problems[i]; p.Outcome == cell.WrongValue && p.Direction == "" {
-				p.Direction = directionIn(p.Text)
-			}
-		}
-	}
+	r.migrate()
 	return &r, nil
 }
 
@@ -102,18 +93,4 @@ func hasTooManyItems(content string) bool {
 		}
 	}
 	return false
-}
-
-// wrongAmount matches the two amounts in the text of a wrong value.
-var wrongAmount = text.Regexp(` is (-?[0-9.]+), and (-?[0-9.]+) without faults`)
-
-// directionIn returns Problem.Direction for a report that has it only in the text.
-func directionIn(text string) string {
-	m := wrongAmount().FindStringSubmatch(text)
-	if m == nil {
-		return ""
-	}
-	got, _ := strconv.ParseFloat(m[1], 64)
-	want, _ := strconv.ParseFloat(m[2], 64)
-	return phrase.Direction(got > want)
 }

@@ -10,7 +10,6 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/faults"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge/cause"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/note"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
@@ -222,9 +221,6 @@ func (r *Result) Summarize() {
 		if c.Breaks && c.Outcome == cell.CouldNotRun {
 			r.CouldNotRun++
 		}
-	}
-	for i, n := range r.Notes {
-		r.Notes[i].Quiet = n.Quiet || note.HasQuietName(n)
 	}
 	r.Findings = FindingsOf(r.Cells)
 	for i := range r.Findings {

@@ -40,21 +40,6 @@ func (e Excuses) allows(c cell.Cell, p *Problem) bool {
 	return ended.Allows(e.Allowed, c, p.Outcome) || slices.ContainsFunc(p.Aliases, allowsAlias)
 }
 
-// AllowedBy returns the allowances that follow from an earlier report, which may be nil. If that has no long outage for each topic,
-// a duplicate in its one outage covers those in other topics. A known bug would not, because a compared output is a part of a bug.
-func AllowedBy(earlier *Result) []ended.Allowance {
-	if earlier == nil || slices.ContainsFunc(earlier.Cells, func(c CellResult) bool { return ended.IsTopicOutage(c.Cell) }) {
-		return nil
-	}
-	isCopyInOutput := func(b Bug) bool { return b.Outcome == cell.Duplicated && b.Sink != "" }
-	for _, c := range earlier.Cells {
-		if c.Fault == cell.LongOutage && slices.ContainsFunc(c.bugs(), isCopyInOutput) {
-			return []ended.Allowance{{Pattern: ended.TopicOutages}}
-		}
-	}
-	return nil
-}
-
 // gate adds the problems of a run to its cell, and decides how each counts.
 func (c *CellResult) gate(problems []judge.Problem, excused Excuses) {
 	if f := faults.Of(c.Cell); f.OnlyWarns && !slices.Contains(excused.Forbidden, f.Name) {
@@ -154,13 +139,13 @@ func (r *Result) gateNotes(all []note.Note, forbidden []string) {
 	var strict []CellResult
 	var givenUp, warnings []note.Note
 	for _, c := range r.Cells {
-		switch notes := c.notesForResult(); {
+		switch {
 		case c.onlyWarns:
-			warnings = append(warnings, notes...)
+			warnings = append(warnings, c.notes...)
 		case faults.Of(c.Cell).MayGiveUp:
-			givenUp = append(givenUp, notes...)
+			givenUp = append(givenUp, c.notes...)
 		default:
-			strict, all = append(strict, c), append(all, notes...)
+			strict, all = append(strict, c), append(all, c.notes...)
 		}
 	}
 	if n := countUndecided(lists.Filter(strict, hasAvoidableDoubt)); n > 0 && slices.Contains(forbidden, note.Undecided) {

@@ -55,9 +55,6 @@ func wantWarning(t *testing.T, at cell.Cell) {
 	if !slices.ContainsFunc(r.Notes, func(n note.Note) bool { return n.Name == at.Fault && !n.IsExempt }) {
 		t.Errorf("no note offers --forbid %s: %v", at.Fault, r.Notes)
 	}
-	if i := slices.IndexFunc(r.Notes, func(n note.Note) bool { return !n.Quiet }); i >= 0 {
-		t.Errorf("the note %s raises a warning", r.Notes[i].Name)
-	}
 	r = worstSweep(t, at, []string{at.Fault})
 	if r.Broken != 1 || !slices.Contains(r.RepeatOf(&r.Findings[0]).Forbidden(), at.Fault) {
 		t.Errorf("with --forbid %s, %d cells break, and the repeat forbids %q", at.Fault, r.Broken, r.RepeatOf(&r.Findings[0]).Forbidden())
@@ -86,25 +83,6 @@ func concluded(t *testing.T, c CellResult, forbidden []string) *Result {
 	r.Conclude(&baseline.Baseline{Spec: program}, nil, forbidden)
 	r.Summarize()
 	return r
-}
-
-func TestQuietNotes(t *testing.T) {
-	for _, c := range []struct {
-		fault, note string
-		isQuiet     bool
-	}{
-		{cell.Garbage, note.Blocked, false},
-		{cell.Garbage, note.NewTopic, false},
-		{cell.Garbage, "a-later-note", true},
-		{cell.Unstorable, note.AnyBlock, true},
-		{cell.Unstorable, note.NewTopic, true},
-	} {
-		in := atBadRecord(c.fault, Problem{})
-		in.notes = []note.Note{{Name: c.note}}
-		if got := concluded(t, in, nil).Notes; len(got) != 1 || got[0].Quiet != c.isQuiet {
-			t.Errorf("the notes of %s are %+v, want Quiet: %t", c.fault, got, c.isQuiet)
-		}
-	}
 }
 
 func TestExperimentKeepsForbiddenFault(t *testing.T) {

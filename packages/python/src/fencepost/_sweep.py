@@ -7,7 +7,6 @@ import os
 import shlex
 import shutil
 import subprocess
-import sys
 import tempfile
 import warnings
 from collections.abc import Iterable, Mapping, Sequence
@@ -41,7 +40,7 @@ def sweep(
     `input` has for each topic a file, a folder, or values as in Fencepost.write. `effects` is a command line that prints one line for each
     effect outside Kafka. `expect` is "exactly-once" or "at-least-once". Every other flag of `fencepost sweep` is a keyword, too:
     only=["kill"], input_key="id", fail_fast=True, or wait=90 in seconds. A flag that takes NAME=VALUE also takes a dict:
-    env={"LOG": "debug"}. A note of a sweep that passes is a FencepostWarning, or is only printed if the report calls it quiet.
+    env={"LOG": "debug"}. A note of a sweep that passes is a FencepostWarning.
 
     For an application, `requests` is a .http file, and `process` has a command line for each name in place of `command`.
     """
@@ -62,10 +61,7 @@ def sweep(
             shutil.rmtree(folder)
     for note in notes or []:
         text = f"{note['text']} (--forbid {note['name']})"
-        if note.get("quiet"):  # a warning would fail a test under -W error
-            print("fencepost:", text, file=sys.stderr)
-        else:
-            warnings.warn(text, fencepost.FencepostWarning, stacklevel=2)
+        warnings.warn(text, fencepost.FencepostWarning, stacklevel=2)
     if code == 0:
         return report
     if code == 1:

@@ -1,4 +1,0 @@
-package producer
-
-// deprecatedReject is the old name of the policy Reject.
-const deprecatedReject = "refuse"
