@@ -1,9 +1,6 @@
 package result
 
 import (
-	"compress/gzip"
-	"io"
-	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -147,20 +144,7 @@ func TestKnownBugInOtherFinding(t *testing.T) {
 
 func readTwoLosses(t *testing.T) *Result {
 	t.Helper()
-	file, err := os.Open("testdata/report-two-losses.json.gz")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer file.Close()
-	unzipped, err := gzip.NewReader(file)
-	if err != nil {
-		t.Fatal(err)
-	}
-	data, err := io.ReadAll(unzipped)
-	if err != nil {
-		t.Fatal(err)
-	}
-	r, err := parseEarlier(data)
+	r, err := parseEarlier(readStored(t, "testdata/report-two-losses.json.gz"))
 	if err != nil {
 		t.Fatal(err)
 	}
