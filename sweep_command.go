@@ -174,10 +174,9 @@ func (p *Program) sweep(ctx context.Context, t TB, c *sweepConfig) (*result.Resu
 	if len(p.Command)+len(p.Processes) == 0 {
 		return nil, errors.New("missing Command in the Program")
 	}
-	if err := report.CheckBaseline(p.Baseline, p.Report); err != nil {
-		return nil, err
-	}
-	broker, err := server.NewConfig(c.Broker)
+	var broker *server.Config
+	var err error
+	brokerFiles := text.FilesReadBy(func() { broker, err = server.NewConfig(c.Broker) })
 	if err != nil {
 		return nil, err
 	}
@@ -206,7 +205,20 @@ func (p *Program) sweep(ctx context.Context, t TB, c *sweepConfig) (*result.Resu
 	if o.Inputs, err = p.inputs(dir); err != nil {
 		return nil, err
 	}
+	if err := p.checkReport(&o, slices.Concat(brokerFiles, broker.TLSFiles)); err != nil {
+		return nil, err
+	}
 	return sweep.Run(ctx, o)
+}
+
+// checkReport returns an error if the report would replace a file that the sweep reads.
+func (p *Program) checkReport(o *sweep.Options, brokerFiles []string) error {
+	if p.Report == "" {
+		return nil
+	}
+	sources := o.Sources()
+	sources.Add("the broker's options", brokerFiles...)
+	return sources.CheckReport(p.Report)
 }
 
 // values returns the program as the values of the command's flags, without its input.

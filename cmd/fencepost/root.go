@@ -41,6 +41,9 @@ If the report is good but the program fails, the exit code is the program's.`,
 		SilenceUsage:  true,
 		SilenceErrors: true,
 		RunE: func(cmd *cobra.Command, args []string) error {
+			if err := f.checkReport(args); err != nil {
+				return err
+			}
 			s := session{out: cmd.OutOrStdout(), err: cmd.ErrOrStderr(), flags: &f, watcher: new(watcher)}
 			defer s.watcher.stop()
 			switch {
@@ -101,11 +104,6 @@ func (s session) start(cmd *cobra.Command, w io.Writer, run string, more ...fenc
 	options, err := s.flags.options(cmd, run)
 	if err != nil {
 		return nil, err
-	}
-	if s.flags.reportFile != "" {
-		if err := checkReportFile(s.flags.reportFile); err != nil {
-			return nil, err
-		}
 	}
 	program := s.flags.addTo(s.flags.program.Options)
 	options = append(options, fencepost.CommandFlags(pageFlags(cmd.Flags(), program.Redactor())...))

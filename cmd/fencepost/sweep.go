@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -215,8 +214,10 @@ func untilHangup(ctx context.Context) (context.Context, context.CancelFunc) {
 // sweep runs the program without faults, then once for each cell, and prints the result.
 func (f *sweepFlags) sweep(cmd *cobra.Command, args []string) error {
 	f.program.Command = args
-	errScenario := f.applyScenario(cmd.Flags())
-	if err := cmp.Or(f.clearReports(), errScenario); err != nil {
+	if err := f.applyScenario(cmd.Flags()); err != nil {
+		return err // an old report stays, because it may be a file that the scenario names
+	}
+	if err := f.clearReports(); err != nil {
 		return err
 	}
 	if err := f.check(cmd.Flags().Changed); err != nil {

@@ -1,31 +1,14 @@
 package main
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
-	"os"
 
 	"github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/report"
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
 	"github.com/spf13/cobra"
 )
-
-// clearReports fails before the sweep if a file of --report cannot be written. It removes the report of an earlier sweep, which a CI server
-// would publish if this one is killed.
-func (f *sweepFlags) clearReports() error {
-	for _, name := range f.reports {
-		if err := cmp.Or(report.CheckBaseline(f.program.Earlier, name), checkReportFile(name)); err != nil {
-			return err
-		}
-		if info, err := os.Lstat(name); err == nil && info.Mode().IsRegular() {
-			os.Truncate(name, 0) //nolint:errcheck // it can be written
-			os.Remove(name)      //nolint:errcheck // the directory may be read-only
-		}
-	}
-	return nil
-}
 
 // conclude writes the reports of a sweep that has ended with an error or without, and returns the error of the command.
 func (f *sweepFlags) conclude(cmd *cobra.Command, r *result.Result, sweepErr error) (err error) {
@@ -51,18 +34,4 @@ func (f *sweepFlags) conclude(cmd *cobra.Command, r *result.Result, sweepErr err
 		return exitCode(exitFailed)
 	}
 	return err
-}
-
-// checkReportFile fails before the run if the file of --report cannot be written.
-func checkReportFile(name string) error {
-	_, missing := os.Stat(name)
-	f, err := os.OpenFile(name, os.O_CREATE|os.O_WRONLY, 0o644)
-	if err != nil {
-		return fmt.Errorf("--report: %w", err)
-	}
-	f.Close()
-	if missing != nil {
-		return os.Remove(name)
-	}
-	return nil
 }

@@ -78,6 +78,21 @@ func TestSweepCommand(t *testing.T) {
 			}
 		}
 	})
+	t.Run("a report in place of a file that is read", func(t *testing.T) {
+		t.Parallel()
+		const content = "seed: 1\n"
+		file := filepath.Join(t.TempDir(), "file.yaml")
+		if err := os.WriteFile(file, []byte(content), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		var ofInput, ofScenario fakeT
+		fencepost.SweepCommand(&ofInput, fencepost.Program{Command: []string{"true"}, Inputs: []string{"orders=" + file}, Report: file})
+		fencepost.SweepCommand(&ofScenario, fencepost.Program{Command: []string{"true"}, Report: file}, fencepost.SweepBroker(fencepost.Scenario(file)))
+		errs := strings.Join(append(ofInput.errors, ofScenario.errors...), "\n")
+		if got, _ := os.ReadFile(file); string(got) != content || strings.Count(errs, "would replace") != 2 {
+			t.Errorf("the file has %q after: %s", got, errs)
+		}
+	})
 	t.Run("only the list", func(t *testing.T) {
 		t.Parallel()
 		listed := service

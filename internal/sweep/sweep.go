@@ -98,6 +98,13 @@ func (o *Options) check() error {
 	return ended.CheckOutage("--outage", o.Outage)
 }
 
+// Sources returns the files that a sweep reads. A report in place of the earlier one would accept each new bug.
+func (o *Options) Sources() spec.Sources {
+	s := o.Program.Sources()
+	s.Add("--baseline", o.Earlier)
+	return s
+}
+
 // Run runs a sweep. If ctx ends while cells run, the result has those that had ended. The result is never nil: after an error, it has that error.
 // No process, directory or database of a run is left when Run returns.
 func Run(ctx context.Context, o Options) (*result.Result, error) {

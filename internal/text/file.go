@@ -10,6 +10,7 @@ import (
 
 // ReadFile returns the bytes of a file or a pipe, or an error if there are more than limit.
 func ReadFile(path string, limit int64) ([]byte, error) {
+	recordRead(path)
 	f, err := os.Open(path)
 	if err != nil {
 		return nil, err

@@ -64,16 +64,6 @@ func WriteFile(name string, r *result.Result) error {
 	return nil
 }
 
-// CheckBaseline returns an error if a report would replace the earlier one that the sweep is compared with.
-func CheckBaseline(baseline, name string) error {
-	a, errA := os.Stat(baseline)
-	b, errB := os.Stat(name)
-	if errA == nil && errB == nil && os.SameFile(a, b) {
-		return fmt.Errorf("--report %s would replace the report of --baseline, and so accept each new bug: write another file", name)
-	}
-	return nil
-}
-
 // cellReport returns the report of a cell, with what the program did at a dependency.
 func cellReport(c result.CellResult) string {
 	s := c.Report
