@@ -192,6 +192,9 @@ func SweepBroker(options ...Option) SweepOption {
 // SweepDelay is [kafkatest.SweepDelay].
 func SweepDelay(d time.Duration) SweepOption { return kafkatest.SweepDelay(d) }
 
+// SweepMayChange is [kafkatest.SweepMayChange].
+func SweepMayChange(names ...string) SweepOption { return kafkatest.SweepMayChange(names...) }
+
 // SweepOnly is [kafkatest.SweepOnly].
 func SweepOnly(patterns ...string) SweepOption { return kafkatest.SweepOnly(patterns...) }
 

@@ -28,6 +28,12 @@ func SweepAllow(entries ...string) SweepOption {
 	return func(c *sweepConfig) { c.Allow = append(c.Allow, entries...) }
 }
 
+// SweepMayChange lets the runs change topics, groups and transactional ids that a real cluster had before the sweep, as the flag
+// --may-change does. Any other change of those ends the sweep. See fencepost.Upstream.
+func SweepMayChange(names ...string) SweepOption {
+	return func(c *sweepConfig) { c.MayChange = append(c.MayChange, names...) }
+}
+
 // SweepOutage sets how long the fault long-outage lasts at most, and how long a broker stays down in the cells that crash it once.
 // It must be longer than the time after which the producer gives a record up. The limit is a day.
 func SweepOutage(d time.Duration) SweepOption {

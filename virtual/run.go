@@ -3,12 +3,14 @@ package virtual
 import (
 	"context"
 	"errors"
+	"fmt"
 	"testing"
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/cell/launch"
 	"github.com/fencepostmq/fencepost/internal/ended"
+	"github.com/fencepostmq/fencepost/internal/protect"
 	"github.com/fencepostmq/fencepost/internal/server"
 	"github.com/fencepostmq/fencepost/internal/wire"
 	"github.com/fencepostmq/fencepost/kafkatest"
@@ -29,8 +31,9 @@ type run struct {
 	grace     time.Duration
 	realTime  bool
 	realLimit time.Duration
-	watchdog  *watchdog // play sets it in virtual time
-	pools     *pools    // nil if they are not emptied
+	cluster   *protect.Cluster // nil in virtual time, which has no real cluster
+	watchdog  *watchdog        // play sets it in virtual time
+	pools     *pools           // nil if they are not emptied
 }
 
 // play makes the run.
@@ -86,12 +89,15 @@ func (r run) record() (*result, error) {
 	if err := b.Close(); err != nil {
 		return nil, err
 	}
+	if rejection, ok := errors.AsType[*protect.Rejection](r.cluster.Err()); ok {
+		return nil, fmt.Errorf("%s\nuse a new name in each call, or allow the change with the option %s.SweepMayChange(%q)", rejection.Problem(), played.api, rejection.Name)
+	}
 	played.verdict, err = b.Verdict(context.Background(), kafkatest.Query{Final: true})
 	return played, err
 }
 
 func (r run) brokerOptions() []kafkatest.Option {
-	options := []kafkatest.Option{kafkatest.CountWorkload()}
+	options := []kafkatest.Option{kafkatest.CountWorkload(), func(c *server.Config) error { c.Protected = r.cluster; return nil }}
 	if !r.realTime {
 		options = append(options, kafkatest.InMemory())
 	}

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/ended"
+	"github.com/fencepostmq/fencepost/internal/protect"
 	"github.com/fencepostmq/fencepost/kafkatest"
 )
 
@@ -41,6 +42,9 @@ func Sweep(t *testing.T, produce func(ctx context.Context, b *kafkatest.Broker) 
 
 	// This run is no subtest, because a cell that go test -run selects needs it, too.
 	plain := run{produce: produce, options: config.Broker, realTime: config.RealTime, limit: times.baseLimit, grace: times.grace, realLimit: realLimit}
+	if config.RealTime {
+		plain.cluster = protect.New(config.MayChange)
+	}
 	if !config.RealTime && !config.NoForcedGC {
 		plain.pools = new(pools)
 		plain.pools.empty() // of what earlier tests have left

@@ -18,6 +18,7 @@ import (
 	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/fault"
 	"github.com/fencepostmq/fencepost/internal/gateway/upstream"
+	"github.com/fencepostmq/fencepost/internal/protect"
 	"github.com/fencepostmq/fencepost/internal/server"
 	"github.com/fencepostmq/fencepost/internal/sweep/program/process"
 	"github.com/fencepostmq/fencepost/internal/text"
@@ -105,12 +106,15 @@ func suggestion(err error, cmd *cobra.Command) string {
 	var unreachable *unreachableError
 	var apiErr *web.Error
 	var upstreamErr *upstream.Error
+	var rejection *protect.Rejection
 	var dataErr *server.DataError
 	switch {
 	case cmd.Name() == "docs":
 		return "fencepost docs, to list the pages"
 	case errors.As(err, &dataErr):
 		return "fencepost docs data#errors"
+	case errors.As(err, &rejection):
+		return "fencepost docs gateway#your-topics-and-groups-stay-as-they-are"
 	case errors.As(err, &upstreamErr):
 		return upstreamErr.Try
 	case errors.As(err, &unreachable):

@@ -118,7 +118,7 @@ func (s session) supervise(cmd *cobra.Command) error {
 	ctx, stop := untilHangup(cmd.Context())
 	defer stop()
 	result, err := sweep.Single(ctx, o, func(l stage.Launch) (_ play.Broker, err error) {
-		b.Broker, err = s.start(cmd, s.err, l.Run, stage.Traced, fencepost.OnKill(l.Kill), fencepost.OnPause(l.Pause))
+		b.Broker, err = s.start(cmd, s.err, l.Run, stage.Traced, l.Protect, fencepost.OnKill(l.Kill), fencepost.OnPause(l.Pause))
 		return b, err
 	}, s.out, s.err)
 	if err != nil {

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/fencepostmq/fencepost/internal/cell"
+	"github.com/fencepostmq/fencepost/internal/protect"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 )
 
@@ -14,6 +15,7 @@ import (
 type Settings[Option any] struct {
 	Only, Skip []string // patterns, see Cell.Matches
 	Allow      []string // PATTERN[=OUTCOME]
+	MayChange  []string // in a real cluster
 	Lengths
 	Broker []Option
 
@@ -24,6 +26,9 @@ type Settings[Option any] struct {
 
 // Check returns an error for an invalid option in the sweep of a function.
 func (s *Settings[Option]) Check() error {
+	if err := protect.CheckAllowed(s.MayChange); err != nil {
+		return fmt.Errorf("invalid SweepMayChange: %w", err)
+	}
 	_, err := s.allowances()
 	return errors.Join(err, CheckOutage("SweepOutage", s.Outage))
 }

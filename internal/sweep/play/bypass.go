@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/fencepostmq/fencepost/internal/protect"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
 	"github.com/fencepostmq/fencepost/internal/sweep/guard/confine"
 	"github.com/fencepostmq/fencepost/internal/sweep/guard/realdata"
@@ -49,9 +50,10 @@ func (p *Player) checkCopies() error {
 	return nil
 }
 
-// IsBypass reports whether an error says that the program has changed a database of the user, or is about to. Such an error ends the whole sweep.
+// IsBypass reports whether an error says that the program has changed a database or a cluster of the user, or is about to. Such an error ends the whole sweep.
 func IsBypass(err error) bool {
 	_, ok := errors.AsType[*dependency.BypassError](err)
 	_, isRefused := errors.AsType[*confine.Refusal](err)
-	return ok || isRefused
+	_, isRejected := errors.AsType[*protect.Rejection](err)
+	return ok || isRefused || isRejected
 }

@@ -155,7 +155,7 @@ func Run(ctx context.Context, at Setting, script *Script, t trial.Trial) (*recor
 	p.Rec.Seconds = time.Since(began).Seconds()
 	p.Rec.Refused = p.Spec.Policy.End(p.Stage.Confined)
 	p.Spec.Originals.EndRun()
-	return &p.Rec, cmp.Or(p.checkDatabases(ctx), p.Spec.Policy.Err(), p.checkCopies(), err)
+	return &p.Rec, cmp.Or(p.checkDatabases(ctx), p.Spec.Cluster.Err(), p.Spec.Policy.Err(), p.checkCopies(), err)
 }
 
 const anyPort = "127.0.0.1:0"
@@ -176,6 +176,9 @@ func (p *Player) config(at Setting) *stage.Config {
 	}
 	if p.script.TwoInstances || s.ProcessCount() > 1 {
 		c.Launch.Listen = append(c.Launch.Listen, slices.Repeat([]string{anyPort}, s.ProcessCount())...)
+	}
+	if isPlain := p.isSingle() && len(s.Inputs)+len(s.Dependencies) == 0; !isPlain { // a plain run does what the user's own start would
+		c.Launch.Protected = s.Cluster
 	}
 	if t.AtLaunch {
 		c.Launch.Cell = t.Cell

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/protect"
 	"github.com/fencepostmq/fencepost/internal/schema"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
@@ -66,6 +67,8 @@ type Program struct {
 	AllowForeignWrites bool     // a run may write to data that has no copy: foreign tables, and other databases
 	Copies             []string // the dependencies that are copied in any case
 	RequiredCopies     []string // those without whose copies the sweep stops. Unlike Copies, they do not change what is compared
+
+	MayChange []string // the topics, groups and transactional ids of a real cluster that a run may change, although they exist
 
 	Last              []string      // TOPIC[=FIELD] of each aggregate
 	Promises          []string      // OUTPUT=PROMISE, for outputs with another promise than the rest
@@ -135,6 +138,9 @@ func (p *Program) check() error {
 		return fmt.Errorf("invalid --instances %d: want 1 or 2", p.Instances)
 	case p.Signal != "" && !strings.Contains(p.Signal, "{signal}"):
 		return errors.New("invalid --signal: want a command with {signal}, such as 'docker kill --signal {signal} billing-{run}-{instance}'")
+	}
+	if err := protect.CheckAllowed(p.MayChange); err != nil {
+		return fmt.Errorf("invalid --may-change: %w", err)
 	}
 	if err := CheckEnv(p.Env); err != nil {
 		return err

@@ -13,6 +13,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/protect"
 	"github.com/fencepostmq/fencepost/internal/schema"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare/phrase"
@@ -47,6 +48,8 @@ type Spec struct {
 	ResponseOf      map[string]*dependency.Response // by dependency
 	Servers         []*dependency.Server            // see open
 
+	Cluster *protect.Cluster // what a real cluster had before the first run
+
 	WarnOfNearMisses func(find func() []string) // calls find only in the first run
 	Brokers          *otherserver.Brokers       // that the runs have found so far
 	TableSecrets     *text.SecretSet            // the same
@@ -58,7 +61,7 @@ type Spec struct {
 // New checks a program and reads its files. It calls notice for what the user should know.
 func New(p Program, t pace.Timers, timeout time.Duration, notice func(string)) (s *Spec, err error) {
 	s = &Spec{Program: p, Timers: cmp.Or(t, pace.DefaultTimers), Timeout: timeout, Brokers: otherserver.NewBrokers(new(net.Dialer).DialContext)}
-	s.TableSecrets = new(text.SecretSet)
+	s.TableSecrets, s.Cluster = new(text.SecretSet), protect.New(p.MayChange)
 	var once sync.Once
 	s.WarnOfNearMisses = func(find func() []string) {
 		once.Do(func() {

@@ -7,6 +7,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/cell/launch"
 	"github.com/fencepostmq/fencepost/internal/fault"
+	"github.com/fencepostmq/fencepost/internal/protect"
 	"github.com/fencepostmq/fencepost/internal/server"
 	"github.com/fencepostmq/fencepost/internal/server/count"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
@@ -62,6 +63,8 @@ type Launch struct {
 	Cell   cell.Cell // has only its Fault if its rule is armed later
 	Listen []string  // an address for each instance, by which the broker tells their connections apart
 
+	Protected *protect.Cluster // what the run must not change in a real cluster; nil if it may change anything
+
 	Kill  func()              // for the fault action kill
 	Pause func(time.Duration) // for the fault action pause
 }
@@ -69,8 +72,14 @@ type Launch struct {
 // Options returns the options of the broker, apart from its listeners. The user's options come after them, and override them.
 // http is fencepost.HTTP, which this package cannot import.
 func (l Launch) Options(http func(address string) kafkatest.Option) []kafkatest.Option {
-	options := []kafkatest.Option{Traced, kafkatest.OnKill(l.Kill), kafkatest.OnPause(l.Pause), http("127.0.0.1:0")}
+	options := []kafkatest.Option{Traced, l.Protect, kafkatest.OnKill(l.Kill), kafkatest.OnPause(l.Pause), http("127.0.0.1:0")}
 	return append(options, launch.Options(l.Cell)...)
+}
+
+// Protect is the option of a broker that keeps the run from changing what a real cluster had before.
+func (l Launch) Protect(c *server.Config) error {
+	c.Protected, c.Run = l.Protected, l.Run
+	return nil
 }
 
 // Env returns the environment variables for a program: the addresses of the broker, and the name of the run.

@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/protect"
 	"github.com/fencepostmq/fencepost/internal/recordfile"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare/naming"
@@ -119,6 +120,9 @@ func (f *Feeder) createTopic(name string, needed int32) error {
 	topic := naming.InRun(name, f.config.Name)
 	if topic == name && f.kafka.Server.Backend.IsReal() && f.config.SharesTopic {
 		return fmt.Errorf("a real cluster keeps the input of earlier runs: name the topic of --input %s-{run}, and use FENCEPOST_RUN in the program's topics and group", name)
+	}
+	if err := f.kafka.Server.Backend.CheckChange(f.status.Context(), protect.Resource{Kind: protect.Topic, Name: topic}); err != nil {
+		return err // before the program starts, and also for the input in transactions, which bypasses Kafka.Write
 	}
 	// A piece of a real topic may be older than the default retention. -1 is the default number of partitions.
 	err := f.kafka.CreateTopic(topic, cmp.Or(needed, -1), map[string]string{"retention.ms": "-1"})

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/fencepostmq/fencepost/internal/protect"
 	"github.com/fencepostmq/fencepost/internal/readback"
 	"github.com/fencepostmq/fencepost/internal/schema"
 	"github.com/fencepostmq/fencepost/internal/server"
@@ -209,10 +210,18 @@ func (k *Kafka) EmptyGroups() {
 
 // DeleteGroup deletes a group with its offsets, unless it has members.
 func (k *Kafka) DeleteGroup(group string) {
-	k.status.Fail(k.WithClient(k.status.Context(), func(ctx context.Context, client *kgo.Client) error {
+	k.changeGroup(group, func(ctx context.Context, client *kgo.Client) error {
 		_, err := kadm.NewClient(client).DeleteGroups(ctx, group)
 		return err
-	}))
+	})
+}
+
+func (k *Kafka) changeGroup(group string, change func(context.Context, *kgo.Client) error) {
+	err := k.Server.Backend.CheckChange(k.status.Context(), protect.Resource{Kind: protect.Group, Name: group})
+	if err == nil {
+		err = k.WithClient(k.status.Context(), change)
+	}
+	k.status.Fail(err)
 }
 
 // Rewind sets each group that has committed some records back to the first of them. The groups must have no members.
@@ -227,9 +236,9 @@ func (k *Kafka) Rewind(records []trace.Location) {
 		}
 	}
 	for group, offsets := range byGroup {
-		k.status.Fail(k.WithClient(k.status.Context(), func(ctx context.Context, client *kgo.Client) error {
+		k.changeGroup(group, func(ctx context.Context, client *kgo.Client) error {
 			return kadm.NewClient(client).CommitAllOffsets(ctx, group, offsets)
-		}))
+		})
 	}
 }
 
