@@ -102,6 +102,8 @@ type Program struct {
 	MayConnect     []string // with Confine, also allow these: HOST:PORT, or the path of a unix socket
 	ConfineSockets bool     // with Confine, also refuse unknown unix sockets
 
+	MayChange []string // the topics, groups and transactional ids that the runs may change, although the cluster of Upstream had them before
+
 	GivenUp []string // the statuses, topics and tables by which the program records that it has given up a record or a request
 
 	PlainStarts bool // set nothing in JAVA_TOOL_OPTIONS and NODE_COMPILE_CACHE, and extract no Spring Boot jar, so starts are slower
@@ -230,7 +232,8 @@ func (p *Program) values(c *sweepConfig) *flagtable.Values {
 		Setup: p.Setup, Teardown: p.Teardown, Effects: p.Effects, Disturb: p.Disturb, Signal: p.Signal,
 		Dependencies: pairs(p.Dependencies), Calls: p.Calls, CallsKey: p.CallsKey, Responses: pairs(p.Responses), AllowForeignWrites: p.AllowForeignWrites, Copies: p.Copies, RequiredCopies: p.RequiredCopies,
 		Confine: p.Confine, MayConnect: p.MayConnect, ConfineSockets: p.ConfineSockets,
-		Last: p.Last, GivenUp: p.GivenUp, Promises: pairs(p.Expect), Wait: p.Wait, AbortTransactions: p.AbortTransactions,
+		MayChange: slices.Concat(p.MayChange, c.MayChange),
+		Last:      p.Last, GivenUp: p.GivenUp, Promises: pairs(p.Expect), Wait: p.Wait, AbortTransactions: p.AbortTransactions,
 	}
 	for i, name := range slices.Sorted(maps.Keys(p.Dependencies)) {
 		if p.Dependencies[name] == "" {

@@ -20,6 +20,12 @@ var testPrograms = map[string]func(){
 	"generator": generate,
 	"job":       func() { forward(func(n int) bool { return n < len(testOrders) }) },
 	"service":   func() { forward(func(int) bool { return true }) },
+	"dead-letters": func() {
+		cl := programClient()
+		if cl.ProduceSync(context.Background(), kgo.StringRecord("o-1")).FirstErr() != nil {
+			must(cl.ProduceSync(context.Background(), &kgo.Record{Topic: "dead-letters", Value: []byte("o-1")}).FirstErr())
+		}
+	},
 	"api": func() {
 		cl := programClient()
 		must(http.ListenAndServe("127.0.0.1:"+os.Getenv("PORT"), http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {

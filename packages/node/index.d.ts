@@ -139,6 +139,8 @@ export interface SweepOptions extends Pick<Options, 'faults' | 'brokers' | 'seed
   confineSockets?: boolean
   /** What `confine` also allows: HOST:PORT, or the path of a unix socket. */
   mayConnect?: string | string[]
+  /** The topics, groups and transactional ids that the runs may change, although the real cluster of `--upstream` had them before. */
+  mayChange?: string | string[]
   /** Whether each run may write to data that has no copy: foreign tables of PostgreSQL, and other databases of MySQL. */
   allowForeignWrites?: boolean
   /** Whether to set nothing in `JAVA_TOOL_OPTIONS` and `NODE_COMPILE_CACHE`, with which starts are cheaper. */

@@ -76,6 +76,7 @@ func (v *Values) Flags() []Flag {
 		{Name: "confine", Group: Dependencies, Field: &v.Confine, Usage: "let the program reach only the servers of its run; needs Linux"},
 		{Name: "confine-sockets", Group: Dependencies, Field: &v.ConfineSockets, Usage: "with --confine, also keep the program from unknown unix sockets"},
 		{Name: "may-connect", Group: Dependencies, Field: &v.MayConnect, Usage: "with --confine, also allow `ADDRESS`: HOST:PORT, or the path of a unix socket; repeatable"},
+		{Name: "may-change", Group: Dependencies, Field: &v.MayChange, Single: true, Usage: "with --upstream, let the runs change the topic, group or transactional id `NAME`, although the cluster had it before; repeatable"},
 		{Name: "calls", Group: Dependencies, Field: &v.Calls, Single: true, Usage: "check that the program's HTTP calls that match `PATTERN`, such as 'POST /charges', are neither lost nor repeated; repeatable"},
 		{Name: "calls-key", Group: Dependencies, Field: &v.CallsKey, Single: true, Usage: "calls with the same `HEADER` count once (default: Idempotency-Key)"},
 		{Name: "effects", Group: Dependencies, Field: &v.Effects, Single: true, Usage: "read what the program has written outside Kafka with `COMMAND`, which prints one line for each write"},

@@ -167,6 +167,11 @@ public final class Sweep {
     return flags("--may-connect=" + address);
   }
 
+  /** Lets the runs change a topic, group or transactional id that the real cluster of {@code --upstream} had before. */
+  public Sweep mayChange(String name) {
+    return flags("--may-change=" + name);
+  }
+
   /** Lets each run write to data that has no copy: foreign tables of PostgreSQL, and other databases of MySQL. */
   public Sweep allowForeignWrites() {
     return flags("--allow-foreign-writes");
