@@ -9,11 +9,8 @@ import (
 
 	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/server"
-	"github.com/fencepostmq/fencepost/internal/text"
+	"github.com/fencepostmq/fencepost/internal/server/listener/certificate"
 )
-
-// maxClientCABytes is the size of the largest file for --tls-client-ca.
-const maxClientCABytes = 1 << 20
 
 // tlsOptions returns the options for --tls and --tls-client-ca.
 func (f *commonFlags) tlsOptions(changed func(flag string) bool) (o []fencepost.Option) {
@@ -34,7 +31,7 @@ func (f *commonFlags) requireClientCertificates(c *server.Config) error {
 	if !c.TLS {
 		return errors.New("--tls-client-ca needs a certificate for the broker: add --tls auto")
 	}
-	data, err := text.ReadFile(f.tlsClientCA, maxClientCABytes)
+	data, err := certificate.ReadPEM(f.tlsClientCA)
 	if err != nil {
 		return fmt.Errorf("--tls-client-ca: %w", err)
 	}

@@ -22,13 +22,9 @@ var reference = text.Regexp(`\$\{(\w+)(?::-([^}]*))?\}`)
 
 // Read returns the variables of a file. It replaces ${NAME} and ${NAME:-DEFAULT} from the environment, or else from the file.
 func Read(path string) (map[string]string, error) {
-	data, err := text.ReadFile(path, MaxSize)
+	content, err := text.ReadNormalized(path, MaxSize)
 	if err != nil {
 		return nil, err
-	}
-	content, err := text.Normalize(data)
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", path, err)
 	}
 	values, literals, err := parse(content)
 	if err != nil {

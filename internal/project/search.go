@@ -1,7 +1,6 @@
 package project
 
 import (
-	"bytes"
 	"context"
 	"fmt"
 	"io/fs"
@@ -76,9 +75,12 @@ func (p *Project) readTextFiles(ctx context.Context) (all []textFile) {
 		}
 		isSeen[path] = true
 		data, err := text.ReadFile(path, maxSearchedSize)
+		if err != nil {
+			continue
+		}
 		total += len(data)
-		if err == nil && !bytes.Contains(data, []byte{0}) {
-			all = append(all, textFile{path, string(data)})
+		if content, err := text.Normalize(data); err == nil && !strings.Contains(content, "\x00") {
+			all = append(all, textFile{path, content})
 		}
 	}
 	return all

@@ -90,12 +90,12 @@ func (t *table) expand(s setting) string {
 
 // readProperties reads a file of Spring, without the documents that are for other profiles.
 func readProperties(path string, profiles []string) (map[string]string, error) {
-	data, err := text.ReadFile(path, dotenv.MaxSize)
+	content, err := text.ReadNormalized(path, dotenv.MaxSize)
 	if err != nil {
 		return nil, err
 	}
 	values, room := map[string]string{}, maxProperties
-	for _, document := range separator().Split(strings.TrimPrefix(string(data), "\uFEFF"), -1) {
+	for _, document := range separator().Split(content, -1) {
 		own, err := parseDocument(document, filepath.Ext(path), &room)
 		if err != nil { // its text would quote the file
 			return nil, fmt.Errorf("%s has a syntax error", path)

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
 )
 
 func TestSpringForms(t *testing.T) {
@@ -13,6 +15,7 @@ func TestSpringForms(t *testing.T) {
 	for name, c := range map[string]struct{ extension, content, unread string }{
 		"its own name":        {"yml", "db.url: ${DB_URL:" + url + "}\ndb.username: ${DB_USERNAME:app}", ""},
 		"a comment after ---": {"yml", "a: 1\n--- # database\n" + source, ""},
+		"PowerShell":          {"properties", string(fixture.AsSaved(source)["PowerShell"]), ""},
 		"a byte order mark":   {"properties", "\uFEFF" + source, ""},
 		"a key in brackets":   {"yml", source + "map:\n  [a.b]: c", ""},
 		"a merge":             {"yml", "login: &login {username: app}\ndb: {<<: *login, url: '" + url + "'}", ""},

@@ -88,7 +88,6 @@ func TestLoadAsSaved(t *testing.T) {
 		"comments in Windows-1252": func(s string) string { return strings.ReplaceAll(s, "©", "\xa9") },
 		"UTF-16":                   asUTF16(binary.LittleEndian, "\ufeff"),
 		"big-endian UTF-16":        asUTF16(binary.BigEndian, "\ufeff"),
-		"UTF-16 without a mark":    asUTF16(binary.LittleEndian, ""),
 	} {
 		if got := load(save); !slices.Equal(got, want) {
 			t.Errorf("%s: got %s\nwant %s", name, got, want)

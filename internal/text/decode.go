@@ -6,11 +6,12 @@ package text
 
 import (
 	"bytes"
-	"encoding/binary"
 	"fmt"
 	"strings"
-	"unicode/utf16"
 	"unicode/utf8"
+
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
 )
 
 const byteOrderMark = "\ufeff"
@@ -28,7 +29,7 @@ func ErrorAt(s string, offset int, problem string) *Error {
 	return &Error{Line: 1 + strings.Count(s[:offset], "\n"), Problem: problem}
 }
 
-// Decode returns data as UTF-8, with LF line ends and without a byte order mark. The data may be UTF-8 or UTF-16,
+// Decode returns data as UTF-8, with LF line ends and without a byte order mark. The data may be UTF-8, or UTF-16 with that mark,
 // and its lines may end with LF, CRLF or CR. The error is an *Error.
 func Decode(data []byte) (string, error) {
 	s, err := Normalize(data)
@@ -44,17 +45,34 @@ func Decode(data []byte) (string, error) {
 // Normalize is Decode without Check: bytes that are not UTF-8 stay as they are. It is for formats that allow them
 // in some places, such as comments.
 func Normalize(data []byte) (string, error) {
-	if bytes.HasPrefix(data, []byte("\xff\xfe\x00\x00")) || bytes.HasPrefix(data, []byte("\x00\x00\xfe\xff")) {
-		return "", &Error{1, "the text is UTF-32: save it as UTF-8"}
+	decoded, _, err := transform.Bytes(unicode.BOMOverride(transform.Nop), data)
+	if err != nil {
+		return "", &Error{1, notUTF8}
 	}
-	order := utf16Order(data)
-	if order == nil {
-		return normalizeLines(string(data)), nil
+	s := normalizeLines(string(decoded))
+	if strings.Contains(s[:min(len(s), 2)], "\x00") { // a format that skips unknown lines would ignore the whole file
+		return "", &Error{1, "the text looks like UTF-32, or like UTF-16 without a byte order mark: save it as UTF-8"}
 	}
-	valid, ok := fromUTF16(data, order)
-	s := normalizeLines(valid)
-	if !ok {
-		return "", ErrorAt(s, len(s), "the text begins as UTF-16, but is not valid UTF-16 here: save it as UTF-8")
+	if at := strings.Index(s, "\ufffd"); at >= 0 && !hasReplacement(data) { // the library writes that for an error
+		return "", ErrorAt(s, at, "the text begins as UTF-16, but is not valid UTF-16 here: save it as UTF-8")
+	}
+	return s, nil
+}
+
+// hasReplacement reports whether data has U+FFFD, in UTF-8 or UTF-16.
+func hasReplacement(data []byte) bool {
+	return bytes.Contains(data, []byte("\ufffd")) || bytes.Contains(data, []byte("\xfd\xff")) || bytes.Contains(data, []byte("\xff\xfd"))
+}
+
+// ReadNormalized is ReadFile and then Normalize. Its errors name the file.
+func ReadNormalized(path string, limit int64) (string, error) {
+	data, err := ReadFile(path, limit)
+	if err != nil {
+		return "", err
+	}
+	s, err := Normalize(data)
+	if err != nil {
+		return "", fmt.Errorf("%s: %w", path, err)
 	}
 	return s, nil
 }
@@ -102,48 +120,4 @@ func normalizeLines(s string) string {
 	s = strings.ReplaceAll(s, "\r\n", "\n")
 	s = strings.ReplaceAll(s, "\r", "\n")
 	return strings.ReplaceAll(strings.TrimLeft(s, byteOrderMark), "\n"+byteOrderMark, "\n")
-}
-
-// utf16Order returns the byte order of UTF-16, or nil for other data. Without a byte order mark, data counts as
-// UTF-16 if most of its characters would be ASCII.
-func utf16Order(data []byte) binary.ByteOrder {
-	if len(data) < 2 {
-		return nil
-	}
-	for _, order := range []binary.ByteOrder{binary.LittleEndian, binary.BigEndian} {
-		if order.Uint16(data) == 0xfeff || len(data)%2 == 0 && isMostlyASCII(data, order) {
-			return order
-		}
-	}
-	return nil
-}
-
-func isMostlyASCII(data []byte, order binary.ByteOrder) bool {
-	const sampleSize = 4096 // bytes
-	units, ascii := min(len(data), sampleSize)/2, 0
-	for i := range units {
-		if u := order.Uint16(data[2*i:]); u > 0 && u < utf8.RuneSelf {
-			ascii++
-		}
-	}
-	return 2*ascii > units
-}
-
-// fromUTF16 returns the text up to the first error, because utf16.Decode would hide an error behind U+FFFD.
-func fromUTF16(data []byte, order binary.ByteOrder) (valid string, ok bool) {
-	var b strings.Builder
-	b.Grow(len(data) / 2)
-	for ; len(data) >= 2; data = data[2:] {
-		r := rune(order.Uint16(data))
-		if utf16.IsSurrogate(r) {
-			if data = data[2:]; len(data) < 2 {
-				return b.String(), false
-			}
-			if r = utf16.DecodeRune(r, rune(order.Uint16(data))); r == utf8.RuneError {
-				return b.String(), false
-			}
-		}
-		b.WriteRune(r)
-	}
-	return b.String(), len(data) == 0
 }

@@ -27,7 +27,7 @@ func TestDecode(t *testing.T) {
 	for _, end := range []string{"\n", "\r\n", "\r"} {
 		for _, mark := range []string{"", "\ufeff"} {
 			s := mark + strings.ReplaceAll(want, "\n", end)
-			for _, data := range []string{s, toUTF16(s, binary.LittleEndian), toUTF16(s, binary.BigEndian)} {
+			for _, data := range []string{s, toUTF16("\ufeff"+s, binary.LittleEndian), toUTF16("\ufeff"+s, binary.BigEndian)} {
 				if got, err := Decode([]byte(data)); got != want || err != nil {
 					t.Errorf("%q: got %q, %v", data, got, err)
 				}
@@ -47,7 +47,11 @@ func TestDecodeErrors(t *testing.T) {
 		"a\rb\r\nM\xfcller":        "line 3: the text is not UTF-8",
 		"order\n\xe6\xb3":          "line 2: the text is not UTF-8",
 		"order\nan\x00other":       "line 2: a NUL byte",
-		"\xff\xfe\x00\x00a\x00":    "line 1: the text is UTF-32",
+		"\xff\xfe\x00\x00a\x00":    "line 1: the text looks like UTF-32",
+		"\x00\x00\xfe\xff":         "line 1: the text looks like UTF-32",
+		"a\x00\n\x00":              "line 1: the text looks like UTF-32, or like UTF-16 without a byte order mark",
+		"\x00a\x00\n":              "line 1: the text looks like UTF-32, or like UTF-16 without a byte order mark",
+		"\ufeffa\nM\xfcller":       "line 2: the text is not UTF-8",
 		start + "b":                "line 2: the text begins as UTF-16",
 		start + "\x3d\xd8":         "line 2: the text begins as UTF-16",
 		start + "\x3d\xd8b\x00":    "line 2: the text begins as UTF-16",

@@ -8,11 +8,9 @@ import (
 	"io/fs"
 	"strings"
 
+	"github.com/fencepostmq/fencepost/internal/server/listener/certificate"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
-
-// maxStoreSize is the size of the largest file with certificates or keys, in bytes.
-const maxStoreSize = 16 << 20
 
 func isPEM(data []byte) bool { return bytes.Contains(data, []byte("-----BEGIN")) }
 
@@ -21,7 +19,7 @@ func read(p property) ([]byte, error) {
 	if isPEM([]byte(p.value)) {
 		return tidyPEM([]byte(p.value)), nil
 	}
-	data, err := text.ReadFile(p.value, maxStoreSize)
+	data, err := text.ReadFile(p.value, certificate.MaxFileSize)
 	// Instead of a name, the value may be a key without its first line, or the rest of the properties file.
 	if e, ok := errors.AsType[*fs.PathError](err); ok && (!strings.HasSuffix(p.name, ".location") || mayBeSecret().MatchString(p.value)) {
 		return nil, errors.New("the value is neither PEM nor a file: " + e.Err.Error())

@@ -63,7 +63,7 @@ func newTLS(files []string, base *tls.Config) (t *brokerTLS, err error) {
 	}
 	t.server.GetCertificate = func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return t.current.Load(), nil }
 	if len(files) > 0 {
-		c, err := tls.LoadX509KeyPair(files[0], files[1])
+		c, err := certificate.ReadKeyPair(files[0], files[1])
 		if err != nil {
 			return nil, fmt.Errorf("TLS certificate %s with key %s: %w", files[0], files[1], err)
 		}

@@ -44,7 +44,10 @@ func ReadResponse(file string) (r *Response, err error) {
 	if err != nil {
 		return nil, err
 	}
-	content, _ := text.Normalize(data) // a body need not be text
+	content, err := text.Normalize(data)
+	if err != nil && filepath.Ext(file) == ".http" { // another file may be a body that is no text
+		return nil, fmt.Errorf("%s: %w", file, err)
+	}
 	if content = strings.TrimLeft(content, " \t\n"); strings.HasPrefix(content, "HTTP/") {
 		r, err = parseResponse(content)
 	} else {

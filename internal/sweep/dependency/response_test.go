@@ -49,6 +49,14 @@ func TestReadResponse(t *testing.T) {
 	}
 }
 
+// A whole response that cannot be decoded must not be sent as a binary body with status 200.
+func TestResponseWithoutByteOrderMark(t *testing.T) {
+	content := strings.Join(strings.Split("HTTP/1.1 429\n", ""), "\x00") + "\x00"
+	if _, err := readResponse(t, "declined.http", content); err == nil || !strings.Contains(err.Error(), "save it as UTF-8") {
+		t.Errorf("got %v", err)
+	}
+}
+
 func TestInvalidResponse(t *testing.T) {
 	for content, want := range map[string]string{
 		"HTTP/1.1 OK\n\n{}":                   "want a status from 200 to 599",

@@ -1,4 +1,4 @@
-// Package certificate makes a CA and certificates for servers and clients, for --tls auto and for tests.
+// Package certificate makes a CA and certificates for servers and clients, for --tls auto and for tests. It also reads those of users.
 package certificate
 
 import (

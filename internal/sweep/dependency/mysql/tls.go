@@ -5,7 +5,6 @@ import (
 	"crypto/rsa"
 	"crypto/tls"
 	"crypto/x509"
-	"os"
 	"strings"
 	"sync"
 
@@ -59,7 +58,7 @@ func (s security) config(a address.Address) (*tls.Config, error) {
 	host, _ := a.HostPort()
 	c := &tls.Config{ServerName: host, InsecureSkipVerify: s < identified}
 	if file := param(a, authorityKeys...); file != "" && s >= signed {
-		data, err := os.ReadFile(file)
+		data, err := certificate.ReadPEM(file)
 		if err != nil {
 			return nil, err
 		}
@@ -67,7 +66,7 @@ func (s security) config(a address.Address) (*tls.Config, error) {
 		c.RootCAs.AppendCertsFromPEM(data)
 	}
 	if key := param(a, privateKeys...); key != "" {
-		own, err := tls.LoadX509KeyPair(param(a, certificateKeys...), key)
+		own, err := certificate.ReadKeyPair(param(a, certificateKeys...), key)
 		if err != nil {
 			return nil, err
 		}
