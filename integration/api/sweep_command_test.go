@@ -85,13 +85,18 @@ func TestSweepCommand(t *testing.T) {
 		if err := os.WriteFile(file, []byte(content), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		var ofInput, ofScenario fakeT
-		fencepost.SweepCommand(&ofInput, fencepost.Program{Command: []string{"true"}, Inputs: []string{"orders=" + file}, Report: file})
-		fencepost.SweepCommand(&ofScenario, fencepost.Program{Command: []string{"true"}, Report: file}, fencepost.SweepBroker(fencepost.Scenario(file)))
-		errs := strings.Join(append(ofInput.errors, ofScenario.errors...), "\n")
-		if got, _ := os.ReadFile(file); string(got) != content || strings.Count(errs, "would replace") != 2 {
-			t.Errorf("the file has %q after: %s", got, errs)
+		wantRejected := func(inputs []string, options ...fencepost.SweepOption) {
+			var failing fakeT
+			defer func() {
+				if got, _ := os.ReadFile(file); recover() != &failing || string(got) != content {
+					t.Errorf("the sweep has not stopped, and the file has %q", got)
+				}
+				failing.wantError(t, "would replace")
+			}()
+			fencepost.SweepCommand(&failing, fencepost.Program{Command: []string{"true"}, Inputs: inputs, Report: file}, options...)
 		}
+		wantRejected([]string{"orders=" + file})
+		wantRejected(nil, fencepost.SweepBroker(fencepost.Scenario(file)))
 	})
 	t.Run("only the list", func(t *testing.T) {
 		t.Parallel()
