@@ -86,10 +86,11 @@ func TestDependencyDatabases(t *testing.T) {
 	t.Run("a sweep that is killed", func(t *testing.T) {
 		writing(t).Signal(t, syscall.SIGKILL)
 		left := pg.Copies(t)
-		wantError(t, sweep(t, database, "exit 3"), append(left, "dropdb")...)
-		if now := pg.Copies(t); len(left) == 0 || len(now) < len(left) {
-			t.Errorf("the killed sweep left %q, and the next one %q", left, now)
+		if len(left) == 0 {
+			t.Fatal("the killed sweep has left no copy")
 		}
+		wantError(t, sweep(t, database, "exit 3"), "that a killed sweep has left")
+		wantNoCopies(t, pg)
 	})
 	if got := servertest.MustQuery(t, database, "SELECT count(*) FROM accounts"); got[0] != "4" {
 		t.Errorf("the user's table has %s rows, want 4", got[0])

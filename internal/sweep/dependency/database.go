@@ -3,7 +3,6 @@ package dependency
 import (
 	"context"
 	"errors"
-	"fmt"
 	"net"
 	"slices"
 	"strconv"
@@ -15,7 +14,6 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency/database"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency/mysql"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency/postgres"
-	"github.com/fencepostmq/fencepost/internal/text"
 )
 
 // engines are the kinds of databases that the sweep copies.
@@ -64,10 +62,11 @@ func (s tcpServer) speaks(ctx context.Context, e *database.Engine, timeout time.
 
 // A databaseServer gives each run a clone of the user's database.
 type databaseServer struct {
-	engine   *database.Engine
-	source   database.Database
-	dropping sync.WaitGroup
-	isGone   atomic.Bool // the last wait for the server has failed
+	engine      *database.Engine
+	source      database.Database
+	stopMarking func()
+	dropping    sync.WaitGroup
+	isGone      atomic.Bool // the last wait for the server has failed
 }
 
 // openDatabase copies the database, unless only one clone will be made.
@@ -81,15 +80,13 @@ func (s *Server) openDatabase(ctx context.Context, e *database.Engine, a address
 		return nil, err
 	}
 	s.warnUnlessSeen(s.outside.watch(ctx, db.source, s.isOfRun))
-	if s.isOfRun {
-		return db, nil
+	s.tidy.Do(func() { s.dropLeftovers(ctx, db.source) })
+	if !s.isOfRun {
+		if err := db.source.Copy(ctx); err != nil {
+			return nil, errors.Join(err, db.source.Close())
+		}
 	}
-	if left, _ := db.source.Leftovers(ctx); len(left) > 0 {
-		s.warnings.add("left", fmt.Sprintf("a sweep that was killed left %s. To drop them: %s", text.Plural(len(left), "database"), db.source.DropCommand(left)))
-	}
-	if err := db.source.Copy(ctx); err != nil {
-		return nil, errors.Join(err, db.source.Close())
-	}
+	db.stopMarking = keepMarked(db.source)
 	return db, nil
 }
 
@@ -123,6 +120,7 @@ func (s *databaseServer) clone(ctx context.Context) (database.Clone, error) {
 
 func (s *databaseServer) close() error {
 	s.dropping.Wait()
+	s.stopMarking()
 	return s.source.Close()
 }
 

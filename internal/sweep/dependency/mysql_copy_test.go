@@ -192,17 +192,10 @@ func testMySQLLargeTables(t *testing.T, my *servertest.MySQL) {
 }
 
 func testMySQLDrops(t *testing.T, my *servertest.MySQL) {
-	const left = "fencepost_0123456789ab_3"
 	admin := my.URL(servertest.Admin, "")
-	servertest.MustQuery(t, admin, "CREATE DATABASE "+left)
-	defer servertest.MustQuery(t, admin, "DROP DATABASE "+left)
 	before := servertest.MustQuery(t, admin, "SHOW DATABASES LIKE 'fencepost%'")
 	t.Run("a sweep", func(t *testing.T) {
-		options, notices := noticing(Options{})
-		server := open(t, "DB="+my.NewDatabase(t, mysqlAccounts), options)
-		if len(*notices) != 1 || !strings.Contains((*notices)[0], "killed left 1 database. To drop them: mysql ") || !strings.HasSuffix((*notices)[0], "'drop database "+left+"'") {
-			t.Errorf("the warnings are %q", *notices)
-		}
+		server := open(t, "DB="+my.NewDatabase(t, mysqlAccounts), Options{})
 		p := start(t, server, Run{})
 		check(t, execMySQL(connectMySQL(t, p.Vars(0)["DB"], ""), "LOCK TABLES accounts WRITE")) // as a command of the user may
 		check(t, errors.Join(p.Close(), server.Close()))

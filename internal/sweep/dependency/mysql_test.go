@@ -28,6 +28,7 @@ func TestMySQL(t *testing.T) {
 	t.Run("tables", func(t *testing.T) { testMySQLTables(t, my) })
 	t.Run("large tables", func(t *testing.T) { testMySQLLargeTables(t, my) })
 	t.Run("drops", func(t *testing.T) { testMySQLDrops(t, my) })
+	t.Run("leftovers", func(t *testing.T) { testMySQLLeftovers(t, my) })
 	t.Run("a changed original", func(t *testing.T) { testMySQLChanges(t, my) })
 	t.Run("a router with one database", func(t *testing.T) { testMySQLRouter(t, my) })
 	t.Run("plain proxies", func(t *testing.T) { testMySQLPlain(t, my) })

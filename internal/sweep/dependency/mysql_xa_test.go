@@ -76,11 +76,8 @@ func testMySQLXA(t *testing.T, my *servertest.MySQL) {
 		const left = "fencepost_0123456789ab_4"
 		servertest.MustQuery(t, original, "CREATE DATABASE "+left+"; CREATE TABLE "+left+".accounts LIKE accounts")
 		conn := prepareXA(t, my.URL(servertest.Admin, left), "'"+left+"', 'hash', 3")
-		options, notices := noticing(Options{})
-		check(t, open(t, "DB="+original, options).Close())
-		_, statements, _ := strings.Cut(strings.Join(*notices, ""), " -e '")
-		statements, _, _ = strings.Cut(statements, "'")
-		check(t, execMySQL(conn, "SET lock_wait_timeout = 1, innodb_lock_wait_timeout = 1; "+statements))
+		execMySQL(conn, "KILL connection_id()") //nolint:errcheck // the server reports the end of the session
+		check(t, open(t, "DB="+original, Options{}).Close())
 		wantBefore(t)
 	})
 }

@@ -3,9 +3,6 @@
 package dependency
 
 import (
-	"os"
-	osexec "os/exec"
-	"strings"
 	"testing"
 	"time"
 
@@ -21,14 +18,9 @@ func TestPostgresAfterCrash(t *testing.T) {
 		const left = "fencepost_0123456789ab_1"
 		servertest.MustQuery(t, url, "CREATE DATABASE "+left)
 		servertest.MustQuery(t, pg.URL(servertest.User, left), `BEGIN; PREPARE TRANSACTION 'it''s "$1"'`)
-		var notice string
-		check(t, open(t, "DB="+url, Options{Notice: func(s string) { notice += s }}).Close())
-		_, command, _ := strings.Cut(notice, "To drop them: ")
-		shell := osexec.Command("sh", "-c", command)
-		shell.Env = append(os.Environ(), "PGPASSWORD="+servertest.Password)
-		out, err := shell.CombinedOutput()
-		if copies := pg.Copies(t); err != nil || len(copies) > 0 {
-			t.Errorf("%s leaves %q: %v\n%s", command, copies, err, out)
+		check(t, open(t, "DB="+url, Options{}).Close())
+		if copies := pg.Copies(t); len(copies) > 0 {
+			t.Errorf("the next sweep leaves %q", copies)
 		}
 	})
 

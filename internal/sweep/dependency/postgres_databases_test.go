@@ -7,8 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"net/http/httptest"
-	"os"
-	osexec "os/exec"
 	"path"
 	"slices"
 	"strings"
@@ -27,9 +25,8 @@ func databases(t *testing.T, pg *servertest.Postgres) []string {
 
 func testUsersDatabases(t *testing.T, pg *servertest.Postgres) {
 	url, admin := pg.NewDatabase(t, accounts), pg.URL(servertest.User, "postgres")
-	const similar, left = "fencepost_notes", "fencepost_0123456789ab_7"
+	const similar = "fencepost_notes"
 	servertest.MustQuery(t, admin, "CREATE DATABASE "+similar)
-	servertest.MustQuery(t, admin, "CREATE DATABASE "+left)
 	servertest.MustQuery(t, admin, "ALTER DATABASE "+path.Base(url)+` SET search_path = "my schema", public`)
 	before := databases(t, pg)
 
@@ -57,8 +54,8 @@ func testUsersDatabases(t *testing.T, pg *servertest.Postgres) {
 	// The second sweep uses the socket, and a URL of JDBC.
 	second := open(t, fmt.Sprintf("DB=jdbc:postgresql:///%s?host=%s&port=%s&user=%s&password=s3cret%%2Fpw", path.Base(url), pg.Dir, pg.Port, servertest.User), options)
 	check(t, second.Close())
-	if len(notices) != 2 || !strings.Contains(notices[1], "left 1 database. To drop them: for d in "+left+";") {
-		t.Fatalf("notices %q, want only %s, and not the databases of the sweep that runs", notices, left)
+	if len(notices) > 0 {
+		t.Fatalf("notices %q about the databases of a sweep that runs", notices)
 	}
 
 	connect(t, service) // stays open
@@ -74,13 +71,6 @@ func testUsersDatabases(t *testing.T, pg *servertest.Postgres) {
 	}
 	if got := servertest.MustQuery(t, url, "SELECT balance FROM accounts"); got[0] != "0" {
 		t.Errorf("the user's database has the balance %s", got)
-	}
-
-	_, command, _ := strings.Cut(notices[0], "To drop them: ")
-	drop := osexec.Command("sh", "-c", command)
-	drop.Env = append(os.Environ(), "PGPASSWORD="+servertest.Password)
-	if out, err := drop.CombinedOutput(); err != nil || slices.Contains(databases(t, pg), left) {
-		t.Errorf("%s: %v\n%s", command, err, out)
 	}
 }
 

@@ -33,6 +33,7 @@ func TestPostgres(t *testing.T) {
 		open(t, "DB="+pg.URL(servertest.Admin, "postgres"), Options{})
 	})
 	t.Run("drops", func(t *testing.T) { testDrops(t, pg) })
+	t.Run("leftovers", func(t *testing.T) { testPostgresLeftovers(t, pg) })
 	t.Run("other names", func(t *testing.T) { testOtherNames(t, pg) })
 	t.Run("a name of three parts", func(t *testing.T) { testThreePartName(t, pg) })
 	t.Run("owner, grants and settings", func(t *testing.T) { testProperties(t, pg) })

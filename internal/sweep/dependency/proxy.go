@@ -73,7 +73,7 @@ type Proxy struct {
 func (s *Server) Start(ctx context.Context, run Run) (*Proxy, error) {
 	p := &Proxy{server: s, run: run, callLog: callLog{observe: run.Observe, thins: run.ThinsCalls}, release: func() {}}
 	if s.upstream == nil {
-		p.server = &Server{spec: s.spec, options: s.options, touched: s.touched, warnings: s.warnings, outside: s.outside, isPlain: s.isPlain, isOfRun: true}
+		p.server = &Server{spec: s.spec, options: s.options, touched: s.touched, warnings: s.warnings, outside: s.outside, tidy: s.tidy, isPlain: s.isPlain, isOfRun: true}
 		p.release = func() { s.closeOwn(p.server) }
 		if run.Expand != nil {
 			p.server.spec.URL = run.Expand(s.spec.URL)

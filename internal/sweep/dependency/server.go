@@ -31,7 +31,7 @@ type Options struct {
 	Calls    []string     // patterns of the HTTP calls that are effects
 	CallsKey string       // the header that makes a repeated call count once, besides Idempotency-Key
 	Response *Response    // that the action Respond sends; may be nil without that action
-	Notice   func(string) // gets what the user should know, such as the databases that a killed sweep left
+	Notice   func(string) // gets what the user should know, such as the parts of a database that its copies lack
 
 	AllowForeignWrites bool     // to the data that has no clone: foreign tables, and other databases
 	Copies             []string // the names of the dependencies that are copied in spite of a placeholder
@@ -69,7 +69,8 @@ type Server struct {
 	warnings  *noteList // the others, which only Options.Notice gets
 	touched   *database.Touched
 	outside   *outside
-	isPlain   bool // a database has no copies, see isUsersOwn
+	tidy      *sync.Once // drops the copies of killed sweeps
+	isPlain   bool       // a database has no copies, see isUsersOwn
 	isOfRun   bool
 
 	sharedWarning string
@@ -83,7 +84,7 @@ func Open(ctx context.Context, spec Spec, options Options) (*Server, error) {
 	if err := CheckCalls(options.Calls); err != nil {
 		return nil, err
 	}
-	s := &Server{spec: spec, options: options, notes: noteList{name: spec.Name, notice: options.Notice}, touched: new(database.Touched)}
+	s := &Server{spec: spec, options: options, notes: noteList{name: spec.Name, notice: options.Notice}, touched: new(database.Touched), tidy: new(sync.Once)}
 	s.warnings = &noteList{name: spec.Name, notice: options.Notice}
 	s.outside = &outside{notes: noteList{name: spec.Name, notice: options.Notice}, hasOwnServer: spec.hasOwnServer()}
 	s.isPlain = s.isUsersOwn()

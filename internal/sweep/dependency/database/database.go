@@ -1,5 +1,5 @@
 // Package database says what the sweep needs of a kind of database server. A package for one kind exports an Engine, which package
-// dependency lists. An Engine never writes to the user's database, and drops only databases that it has created.
+// dependency lists. An Engine never writes to the user's database, and drops only databases that a sweep has created.
 package database
 
 import (
@@ -60,8 +60,13 @@ type Database interface {
 	Host() (string, uint16)
 	// FreeConnections returns how many connections the server had left for runs when it was opened.
 	FreeConnections() int
-	// Leftovers returns the databases of sweeps that were killed, and DropCommand a shell command that drops them.
-	Leftovers(context.Context) ([]string, error)
+	// Mark shows other sweeps again that the copies are in use, if the session that Open has made for that has ended.
+	Mark(context.Context) error
+	// Unmarked returns the copies of other sweeps that lack such a session.
+	Unmarked(context.Context) ([]string, error)
+	// DropLeftover drops one of those, with its prepared transactions and its slots.
+	DropLeftover(ctx context.Context, name string) error
+	// DropCommand returns a shell command that drops some copies.
 	DropCommand(names []string) string
 	// Copy copies the user's database, and makes later clones from the copy. So others may use the database meanwhile.
 	Copy(context.Context) error
@@ -135,6 +140,11 @@ func NewID() string {
 
 // IDPattern is a regular expression.
 const IDPattern = "fencepost_[0-9a-f]{12}"
+
+// IsCopy reports whether a name is exactly that of a copy. A server's own match may ignore the case.
+func IsCopy(name string) bool { return copyName().MatchString(name) }
+
+var copyName = text.Regexp("^" + IDPattern + "_[0-9]+$")
 
 // maxNamed is the number of names in a note.
 const maxNamed = 10

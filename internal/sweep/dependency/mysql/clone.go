@@ -61,7 +61,7 @@ func (c *Clone) Disconnect() {
 
 func (c *Clone) Drop() {
 	c.Disconnect()
-	c.source.drop(c.name)
+	c.source.drop(context.Background(), c.name)
 }
 
 // RaiseSequences leaves out a table that a transaction of the program has open.

@@ -54,7 +54,7 @@ func (c *Clone) Link(ctx context.Context, others []database.Clone) error {
 		return nil
 	}
 	// A view can name only a table that exists, so the clones were first built apart.
-	if err := c.source.drop(c.name); err != nil {
+	if err := c.source.drop(ctx, c.name); err != nil {
 		return err
 	}
 	c.lost = nil

@@ -39,13 +39,13 @@ type Source struct {
 	pool     *sql.DB
 	id       string
 	identity string // of the server
-	lock     conn
-	free     int // connections
+	free     int    // connections
 	grants   grants
 	borders  borders
 	touched  *database.Touched
 
-	stranded map[string][]string // see strandedXIDs; Leftovers sets it
+	marking sync.Mutex // guards lock, after open
+	lock    conn
 
 	reading  sync.Mutex // guards the next four
 	schema   *schema    // nil before the first copy
@@ -124,13 +124,55 @@ func (s *Source) inspect(ctx context.Context) error {
 	return nil
 }
 
-const leftoverQuery = `
+const unmarkedQuery = `
 SELECT schema_name FROM information_schema.schemata WHERE schema_name REGEXP '^` + database.IDPattern + `_[0-9]+$'
 	AND is_free_lock(substring_index(schema_name, '_', 2)) ORDER BY 1`
 
-func (s *Source) Leftovers(ctx context.Context) ([]string, error) {
-	s.stranded = strandedXIDs(ctx, s.lock)
-	return s.lock.column(ctx, leftoverQuery)
+func (s *Source) Unmarked(ctx context.Context) ([]string, error) {
+	s.marking.Lock()
+	defer s.marking.Unlock()
+	if isCluster, _ := s.lock.column(ctx, clusterQuery); len(isCluster) > 0 {
+		return nil, nil // the nodes share their databases, and not their locks
+	}
+	return s.lock.column(ctx, unmarkedQuery)
+}
+
+// clusterQuery returns a row on a node of Galera, or of a group with several primaries.
+const clusterQuery = `
+SHOW GLOBAL VARIABLES WHERE variable_name = 'wsrep_on' AND value = 'ON' OR variable_name = 'group_replication_single_primary_mode' AND value = 'OFF'`
+
+func (s *Source) Mark(ctx context.Context) error {
+	s.marking.Lock()
+	defer s.marking.Unlock()
+	const mark = "SELECT is_used_lock(?) = connection_id() OR get_lock(?, 0)"
+	if _, err := s.lock.row(ctx, mark, s.id, s.id); err == nil {
+		return nil
+	}
+	c, err := s.connect(ctx)
+	if err != nil {
+		return err
+	}
+	s.lock.close()
+	s.lock = c
+	_, err = c.row(ctx, mark, s.id, s.id)
+	return err
+}
+
+// leftoverTimeout is shorter than dropTimeout, because the start of each sweep waits for it while a leftover stays locked.
+const leftoverTimeout = 15 * time.Second
+
+func (s *Source) DropLeftover(ctx context.Context, name string) error {
+	ctx, cancel := context.WithTimeout(ctx, leftoverTimeout)
+	defer cancel()
+	c, err := s.connect(ctx)
+	if err != nil {
+		return err
+	}
+	defer c.close()
+	for _, rollback := range strandedRollbacks(ctx, c, name) {
+		c.execute(ctx, rollback) //nolint:errcheck // another sweep may have been faster; otherwise the drop fails
+	}
+	return s.drop(ctx, name)
 }
 
 func (s *Source) DropCommand(names []string) string {
@@ -140,7 +182,7 @@ func (s *Source) DropCommand(names []string) string {
 	}
 	var statements []string
 	for _, name := range names {
-		statements = slices.Concat(statements, s.stranded[name], []string{"drop database " + name})
+		statements = append(statements, "drop database "+name)
 	}
 	return fmt.Sprintf("mysql %s -u %s -p -e '%s'", where, text.ShellWord(s.user), strings.Join(statements, "; "))
 }
@@ -199,9 +241,10 @@ func (s *Source) explainCopy(ctx context.Context, err error) error {
 	return fmt.Errorf("cannot copy database %q: %w", s.database, err)
 }
 
-// drop drops a database of this Source. If it fails, Close tries again.
-func (s *Source) drop(name string) error {
-	ctx, cancel := context.WithTimeout(context.Background(), dropTimeout)
+// drop drops a copy. If that fails for one of this Source, Close tries again.
+func (s *Source) drop(ctx context.Context, name string) error {
+	began := time.Now()
+	ctx, cancel := context.WithTimeout(ctx, dropTimeout)
 	defer cancel()
 	c, err := s.connect(ctx, shortWaits)
 	if err != nil {
@@ -214,7 +257,7 @@ func (s *Source) drop(name string) error {
 		err = c.execute(ctx, "DROP DATABASE IF EXISTS "+quote(name))
 	}
 	if errors.Is(err, context.DeadlineExceeded) {
-		return fmt.Errorf("%s is still locked after %g s", name, dropTimeout.Seconds())
+		return fmt.Errorf("%s is still locked after %.0f s, perhaps by a prepared transaction that XA RECOVER lists", name, time.Since(began).Seconds())
 	} else if err != nil {
 		return err
 	}
@@ -238,7 +281,7 @@ func (s *Source) Close() (err error) {
 	defer s.pool.Close()
 	defer s.lock.close()
 	for _, name := range s.copies.Names() {
-		if err = cmp.Or(s.drop(name), err); database.IsDown(err) {
+		if err = cmp.Or(s.drop(context.Background(), name), err); database.IsDown(err) {
 			break
 		}
 	}

@@ -168,14 +168,13 @@ func (b borders) restoreXID(r row) bool {
 	return true
 }
 
-// strandedXIDs returns the statements that end the prepared transactions of killed sweeps, by clone. It needs the privilege for XA RECOVER.
-func strandedXIDs(ctx context.Context, c conn) map[string][]string {
+// strandedRollbacks returns the statements that end the prepared transactions in a clone of a killed sweep. It needs the privilege for XA RECOVER.
+func strandedRollbacks(ctx context.Context, c conn, clone string) (rollbacks []string) {
 	rows, _ := c.query(ctx, "XA RECOVER")
-	rollbacks := map[string][]string{}
 	for _, row := range rows {
-		if n, err := strconv.Atoi(row[xidGtridLength]); err == nil && n <= len(row[xidData]) {
-			clone, hash := row[xidData][:n], row[xidData][n:]
-			rollbacks[clone] = append(rollbacks[clone], rollbackOf(clone, hash, row[xidFormat]))
+		hash, isInClone := strings.CutPrefix(row[xidData], clone)
+		if isInClone && row[xidGtridLength] == strconv.Itoa(len(clone)) {
+			rollbacks = append(rollbacks, rollbackOf(clone, hash, row[xidFormat]))
 		}
 	}
 	return rollbacks

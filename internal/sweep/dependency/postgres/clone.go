@@ -69,7 +69,7 @@ func (c *Clone) Disconnect() {
 func (c *Clone) Drop() {
 	c.Disconnect()
 	c.source.release(c.name) // at once, because other runs may need its slots
-	c.source.drop(c.name)
+	c.source.drop(context.Background(), c.name)
 }
 
 const raiseQuery = `

@@ -43,10 +43,9 @@ type Source struct {
 	free                int // connections
 	slots               slotLimit
 	touched             *database.Touched
-	shared              map[string]string     // see RememberShared
-	watched             string                // the database whose properties are among them, or ""
-	stranded            map[string][][]string // the rows of preparedQuery by database; Leftovers sets it
-	unscanned           sync.Map              // the names of the tables whose rows Fingerprint does not read
+	shared              map[string]string // see RememberShared
+	watched             string            // the database whose properties are among them, or ""
+	unscanned           sync.Map          // the names of the tables whose rows Fingerprint does not read
 
 	creating sync.Mutex // guards the next six
 	conn     *pgconn.PgConn
@@ -119,31 +118,50 @@ func (s *Source) inspect(ctx context.Context) error {
 	return nil
 }
 
-const leftoverQuery = `
+const unmarkedQuery = `
 SELECT datname FROM pg_database d WHERE datname ~ '^` + database.IDPattern + `_[0-9]+$' AND pg_has_role(datdba, 'USAGE')
 	AND NOT EXISTS (SELECT FROM pg_stat_activity WHERE application_name = left(d.datname, 22)) ORDER BY 1`
 
-func (s *Source) Leftovers(ctx context.Context) (names []string, err error) {
+func (s *Source) Unmarked(ctx context.Context) (names []string, err error) {
 	s.creating.Lock()
 	defer s.creating.Unlock()
-	rows, err := query(ctx, s.conn, leftoverQuery)
-	s.stranded = map[string][][]string{}
+	rows, err := query(ctx, s.conn, unmarkedQuery)
 	for _, row := range rows {
 		names = append(names, row[0])
-		s.stranded[row[0]], _ = query(ctx, s.conn, preparedQuery, row[0]) // after an error, dropdb says what is in its way
 	}
 	return names, err
 }
 
+func (s *Source) Mark(ctx context.Context) error {
+	s.creating.Lock()
+	defer s.creating.Unlock()
+	return s.reconnectLocked(ctx)
+}
+
+// reconnectLocked replaces a connection that the server has closed.
+func (s *Source) reconnectLocked(ctx context.Context) (err error) {
+	if execute(ctx, s.conn, ";") == nil || ctx.Err() != nil {
+		return nil
+	}
+	var conn *pgconn.PgConn
+	if s.template == s.config.Database {
+		conn, err = s.connectOutside(ctx) // the user's command may want to drop that database
+	} else {
+		conn, err = s.connect(ctx, s.template)
+	}
+	if err != nil {
+		return fmt.Errorf("the connection to the server is lost: %w", s.explainConnect(err))
+	}
+	disconnect(s.conn)
+	s.conn = conn
+	return nil
+}
+
+func (s *Source) DropLeftover(ctx context.Context, name string) error { return s.drop(ctx, name) }
+
 func (s *Source) DropCommand(names []string) string {
 	login := fmt.Sprintf("-h %s -p %d -U %s", text.ShellWord(s.config.Host), s.config.Port, text.ShellWord(s.config.User))
-	var rollbacks strings.Builder
-	for _, name := range names {
-		for _, row := range s.stranded[name] {
-			fmt.Fprintf(&rollbacks, "psql %s -d %s -c %s -c %s; ", login, name, text.ShellWord(row[0]), text.ShellWord(row[1]))
-		}
-	}
-	return fmt.Sprintf("%sfor d in %s; do dropdb --force %s $d; done", &rollbacks, strings.Join(names, " "), login)
+	return fmt.Sprintf("for d in %s; do dropdb --force %s $d; done", strings.Join(names, " "), login)
 }
 
 func (s *Source) Copy(ctx context.Context) error {
@@ -167,13 +185,8 @@ func (s *Source) Copy(ctx context.Context) error {
 }
 
 func (s *Source) createLocked(ctx context.Context, template string) (name string, err error) {
-	if execute(ctx, s.conn, ";") != nil && ctx.Err() == nil { // the server may close idle connections
-		conn, err := s.connect(ctx, s.template)
-		if err != nil {
-			return "", fmt.Errorf("the connection to the server is lost: %w", s.explainConnect(err))
-		}
-		disconnect(s.conn)
-		s.conn = conn
+	if err := s.reconnectLocked(ctx); err != nil {
+		return "", err
 	}
 	name = fmt.Sprintf("%s_%d", s.id, s.count)
 	s.count++
@@ -238,11 +251,11 @@ func (s *Source) release(name string) {
 	s.slots.leave(len(slots))
 }
 
-// drop drops a database of this Source. If it fails, Close tries again.
-func (s *Source) drop(name string) error {
+// drop drops a copy. If that fails for one of this Source, Close tries again.
+func (s *Source) drop(ctx context.Context, name string) error {
 	s.dropping.Lock()
 	defer s.dropping.Unlock()
-	ctx, cancel := context.WithTimeout(context.Background(), dropTimeout)
+	ctx, cancel := context.WithTimeout(ctx, dropTimeout)
 	defer cancel()
 	conn, err := s.connectOutside(ctx)
 	if err != nil {
@@ -307,7 +320,7 @@ func (s *Source) Close() (err error) {
 		if name == s.template {
 			disconnect(s.conn)
 		}
-		if e := s.drop(name); e != nil {
+		if e := s.drop(context.Background(), name); e != nil {
 			err = e
 		}
 		if database.IsDown(err) {
