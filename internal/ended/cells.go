@@ -1,6 +1,6 @@
 // Package ended has the cells and the judge of a program that ends, such as a producer that writes some records.
 //
-// The sweeps of a Go function need nothing else, and internal/sweep builds on it. It knows no processes and no databases.
+// The sweep of a Go function needs nothing else, and internal/sweep builds on it. It knows no processes and no databases.
 package ended
 
 import (

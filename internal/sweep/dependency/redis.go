@@ -106,7 +106,7 @@ func (p *Proxy) Keys(ctx context.Context) (tables []Table, expiring []string, er
 	tables, expiring, err = own.Tables(ctx, func(part string) bool {
 		all := slices.Concat(words(part), strings.Split(part, "_"))
 		return !slices.ContainsFunc(all, func(w string) bool { return !p.run.isShapeWord(w) })
-	}, p.run.ChooseName)
+	})
 	if err != nil {
 		return nil, nil, fmt.Errorf("%s: %w", p.name(), err)
 	}

@@ -50,8 +50,7 @@ type table struct {
 
 // Tables returns the keys without a time to live, and the names that the tables of the others would have. isFixed reports whether
 // a text is likely the same for every record, as a prefix or the name of a field is.
-// choose, if not nil, returns one of a table's name and its former name, which may have an email address.
-func (s *Server) Tables(ctx context.Context, isFixed func(string) bool, choose func(name, former string) string) (tables []database.Table, expiring []string, err error) {
+func (s *Server) Tables(ctx context.Context, isFixed func(string) bool) (tables []database.Table, expiring []string, err error) {
 	var keys reply
 	err = s.with(ctx, func(c *client) error {
 		databases, err := c.databases()
@@ -73,9 +72,6 @@ func (s *Server) Tables(ctx context.Context, isFixed func(string) bool, choose f
 			prefix = "db" + number + "."
 		}
 		name := prefix + tableOf(key, isInName)
-		if choose != nil && strings.Contains(key, "@") {
-			name = choose(name, prefix+tableOf(key, isFixed))
-		}
 		if kind == "" {
 			expiring = append(expiring, name)
 			continue
