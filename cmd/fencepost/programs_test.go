@@ -17,6 +17,7 @@ var testPrograms = map[string]func(){
 	"producer":  func() { write(programClient(), "o-1") },
 	"idle":      func() { must(programClient().Ping(context.Background())) },
 	"resender":  resend,
+	"leaker":    leak,
 	"generator": generate,
 	"job":       func() { forward(func(n int) bool { return n < len(testOrders) }) },
 	"service":   func() { forward(func(int) bool { return true }) },
@@ -90,6 +91,14 @@ func resend() {
 			}
 		}
 		must(err)
+	}
+}
+
+// leak writes a secret twice.
+func leak() {
+	cl := programClient()
+	for range 2 {
+		must(cl.ProduceSync(context.Background(), &kgo.Record{Topic: "invoices", Value: []byte(os.Getenv("PAYMENTS_TOKEN"))}).FirstErr())
 	}
 }
 

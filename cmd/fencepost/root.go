@@ -14,6 +14,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/report"
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
+	"github.com/fencepostmq/fencepost/internal/text"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/fencepostmq/fencepost/internal/web"
 	"github.com/spf13/cobra"
@@ -248,11 +249,28 @@ func (s session) report(w io.Writer, b *fencepost.Broker, programCode int) (v fe
 	return v, code, nil
 }
 
+// secrets returns what the report of a run must not show.
+func (s session) secrets(v fencepost.Verdict) *text.Redactor {
+	names := slices.Clone(v.Ignored)
+	for _, topic := range v.Topics {
+		names = append(names, topic.Name)
+	}
+	for _, group := range v.Groups {
+		names = append(names, group.Name)
+	}
+	if s.program != nil && s.program.Secrets() != nil {
+		return s.program.Secrets().Names(names...)
+	}
+	o := s.flags.addTo(s.flags.program.Options)
+	return o.Redactor().Names(names...)
+}
+
 func (s session) write(w io.Writer, r fencepost.Verdict, unfired []fencepost.FaultStatus, ok bool) error {
 	v := struct {
 		web.Verdict
 		Program *result.SingleResult `json:"program,omitempty"`
 	}{web.NewVerdict(r, unfired), s.program}
+	result.RedactTexts(&v.Verdict, s.secrets(r)) // it quotes records
 	if v.OK = ok; s.program != nil {
 		if s.flags.program.Effects != "" { // then a program need not produce
 			v.Text = strings.TrimPrefix(v.Text, verdict.NothingProduced)

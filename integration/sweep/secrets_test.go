@@ -69,6 +69,30 @@ func TestSecrets(t *testing.T) {
 	}
 }
 
+// TestSecretsOfTheShell has variables whose values are the names of a topic, a group and a file. The sweep learns the first two only from a run.
+func TestSecretsOfTheShell(t *testing.T) {
+	t.Parallel()
+	const key, token, password = "made-up-7Qx41", "tok_4711_0815", "tiger-lily"
+	const line = `echo "settings: $PAYMENTS_API_KEY" && true mysql -p` + password + ` https://` + token + `@localhost && exec `
+	env := []string{"PAYMENTS_API_KEY=" + key, "FOO_TOKEN=1", "DB_PASSWORD=invoices", "APP_SECRET=billing", "FILE_TOKEN=orders"}
+	program := service(t, "", "")[1]
+	code, r, texts := sweepWithReports(t, env, "--input", "orders="+ordersFile(t), "--only", "offset_commit/before/kill/first", "--", "sh", "-c", line+program+" relay {dir}")
+	if code != 1 || len(r.Findings) == 0 || !strings.Contains(texts["r.json"], "settings: ***") {
+		t.Fatalf("exit code %d, and the report %s", code, texts["r.json"])
+	}
+	for where, text := range texts {
+		for _, secret := range []string{key, token, password} {
+			if strings.Contains(text, secret) {
+				t.Errorf("%s has %s", where, secret)
+			}
+		}
+		rest := strings.NewReplacer("settings: ***", "", "-p***", "", "//***@", "").Replace(text)
+		if at := strings.Index(rest, "***"); at >= 0 {
+			t.Errorf("%s hides what follows %q", where, rest[max(0, at-80):at])
+		}
+	}
+}
+
 // TestRepeatWithOrdinaryPassword has a password that is also the scheme, the user and a part of a path.
 func TestRepeatWithOrdinaryPassword(t *testing.T) {
 	t.Parallel()

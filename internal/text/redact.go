@@ -39,6 +39,9 @@ var (
 	secretLabel = Regexp(`(?i)(?:(?:token|key|secret|pass|pwd|credential|authorization)\w*["'\\]*\s*[:=]>?|-(?:token|secret|api-key|pass(?:word)?) |bearer |password |identified by )[\s"'\\]*$` +
 		`|(?:^|[\s'"])(?-i:-p['"]?|(?:-u|--user) ['"]?[^\s:]*:)$`)
 
+	// keyLabel matches a label such as ROUTING_KEY=, and has its name.
+	keyLabel = Regexp(`(?i)([\w.-]*key\w*)["'\\]*\s*[:=]>?[\s"'\\]*$`)
+
 	// shortFlag matches a flag of one letter, which its value may follow without a space.
 	shortFlag = Regexp(`(?:^|[\s'"])-[A-Za-z]$`)
 
@@ -60,6 +63,7 @@ const (
 type Redactor struct {
 	secrets []string
 	public  []string   // see Public
+	names   []string   // see Names
 	many    *SecretSet // see With
 }
 
@@ -91,11 +95,19 @@ func longestFirst(secrets []string) []string {
 // Public returns a Redactor that hides a secret only after a label such as password= if it is one of these words. To hide the user
 // of postgres:postgres would show what the password is.
 func (r *Redactor) Public(words ...string) *Redactor {
-	return &Redactor{r.secrets, slices.Concat(r.public, words), r.many}
+	return &Redactor{r.secrets, slices.Concat(r.public, words), r.names, r.many}
 }
 
-// With returns a Redactor whose Learn also finds the values of a set.
-func (r *Redactor) With(many *SecretSet) *Redactor { return &Redactor{r.secrets, r.public, many} }
+// Names returns a Redactor that does not hide these names of topics, groups, tables and files, even if a secret is one of them or a part of
+// one, as with ROUTING_KEY=order_events. It hides a name only where that stands as a password.
+func (r *Redactor) Names(names ...string) *Redactor {
+	return &Redactor{r.secrets, r.public, slices.Concat(r.names, names), r.many}
+}
+
+// With returns a Redactor whose Learn also finds the values of a set, and which has the names that the set has so far.
+func (r *Redactor) With(many *SecretSet) *Redactor {
+	return &Redactor{r.secrets, r.public, slices.Concat(r.names, many.Names()), many}
+}
 
 // Learn returns a Redactor that also hides everywhere what one of some texts gives away as a secret, unless that is an ordinary word.
 func (r *Redactor) Learn(texts ...string) *Redactor {
@@ -104,7 +116,7 @@ func (r *Redactor) Learn(texts ...string) *Redactor {
 		found = append(found, slices.DeleteFunc(SecretsIn(s), IsOrdinary)...)
 		found = append(found, r.many.shownIn(s)...)
 	}
-	return &Redactor{longestFirst(slices.Concat(r.secrets, NewRedactor(found...).secrets)), r.public, r.many}
+	return &Redactor{longestFirst(slices.Concat(r.secrets, NewRedactor(found...).secrets)), r.public, r.names, r.many}
 }
 
 // Redact writes *** for the password of a URL, for the value of password=, and for a secret. A short one, or a plain
@@ -112,21 +124,58 @@ func (r *Redactor) Learn(texts ...string) *Redactor {
 func (r *Redactor) Redact(s string) string {
 	if r != nil {
 		for _, secret := range r.secrets {
-			switch {
-			case slices.Contains(r.public, secret):
-				s = replaceWord(s, secret, endsWithLabel)
-			case len(secret) >= minPart && !plainWord().MatchString(secret):
-				s = replaceRest(replaceShortened(strings.ReplaceAll(s, secret, redacted), secret), secret)
-			default:
-				s = replaceShortened(replaceWord(s, secret, func(string) bool { return true }), secret)
-			}
+			s = r.hide(s, secret)
 		}
 	}
+	s = hideMySQLPasswords(s)
 	s = userinfo().ReplaceAllString(s, "${1}"+redacted+"@")
 	s = loginOfDSN().ReplaceAllString(s, "${1}"+redacted+"${3}")
 	s = loginOfRedis().ReplaceAllString(s, "${1}"+redacted+"${3}")
 	const quote = "${2}${3}${4}${5}"
 	return passwordParameter().ReplaceAllString(s, "${1}"+quote+redacted+quote)
+}
+
+// hide removes one secret from a text.
+func (r *Redactor) hide(s, secret string) string {
+	if !strings.Contains(s, secret[:min(len(secret), minPart)]) && !strings.Contains(secret, s[:min(len(s), minPart)]) {
+		return s // it has not even a part, and a report has too many texts to search the names for each
+	}
+	names := slices.DeleteFunc(slices.Clone(r.names), func(name string) bool { return !strings.Contains(name, secret) })
+	isPublic := slices.Contains(r.public, secret)
+	s = replaceWhere(s, secret, func(start int) bool {
+		if (isPublic || mayBeInWord(secret)) && !isWordAt(s, secret, start) {
+			return false
+		}
+		if slices.ContainsFunc(names, func(name string) bool { return isInName(s, secret, start, name) }) {
+			return endsWithPasswordLabel(s[:start])
+		}
+		return !isPublic || endsWithLabel(s[:start])
+	})
+	if isPublic || len(names) > 0 {
+		return s
+	}
+	return replaceParts(s, secret)
+}
+
+// mayBeInWord reports whether a secret may be a part of a longer word by chance.
+func mayBeInWord(secret string) bool { return len(secret) < minPart || plainWord().MatchString(secret) }
+
+// replaceParts hides what is left of a secret in a text that was cut.
+func replaceParts(s, secret string) string {
+	if mayBeInWord(secret) {
+		return replaceShortened(s, secret)
+	}
+	return replaceRest(replaceShortened(s, secret), secret)
+}
+
+// isInName reports whether a text has a name around the secret at start.
+func isInName(s, secret string, start int, name string) bool {
+	for offset := range min(start, len(name)-len(secret)) + 1 {
+		if strings.HasPrefix(s[start-offset:], name) {
+			return true
+		}
+	}
+	return false
 }
 
 // RedactCommand returns the words of a command without secrets. A secret that is a plain word, such as test, is hidden only after
@@ -145,23 +194,36 @@ func (r *Redactor) RedactCommand(words []string) []string {
 
 func endsWithLabel(s string) bool { return secretLabel().MatchString(s[max(0, len(s)-maxLabel):]) }
 
-// replaceWord hides a word wherever hides reports true for the text before it.
-func replaceWord(s, word string, hides func(before string) bool) string {
+// endsWithPasswordLabel is endsWithLabel, except for a label such as ROUTING_KEY=.
+func endsWithPasswordLabel(s string) bool {
+	if m := keyLabel().FindStringSubmatch(s[max(0, len(s)-maxLabel):]); m != nil {
+		return IsSecretField(m[1], "")
+	}
+	return endsWithLabel(s)
+}
+
+// replaceWhere hides a secret at each start for which hides reports true.
+func replaceWhere(s, secret string, hides func(start int) bool) string {
 	var b strings.Builder
 	done := 0
 	for from := 0; ; {
-		i := strings.Index(s[from:], word)
+		i := strings.Index(s[from:], secret)
 		if i < 0 {
 			return b.String() + s[done:]
 		}
-		start, end := from+i, from+i+len(word)
-		begins := !joins(s[:start], word) || shortFlag().MatchString(s[max(0, start-len(" -p")):start])
+		start := from + i
 		from = start + 1
-		if begins && !joins(word, s[end:]) && hides(s[:start]) {
+		if hides(start) {
 			b.WriteString(s[done:start] + redacted)
-			from, done = end, end
+			from, done = start+len(secret), start+len(secret)
 		}
 	}
+}
+
+// isWordAt reports whether the word at start is no part of a longer one.
+func isWordAt(s, word string, start int) bool {
+	begins := !joins(s[:start], word) || shortFlag().MatchString(s[max(0, start-len(" -p")):start])
+	return begins && !joins(word, s[start+len(word):])
 }
 
 // replaceShortened hides the beginning of a secret at the end of a text that was shortened.

@@ -1,19 +1,21 @@
 package text
 
 import (
+	"maps"
 	"slices"
 	"sync"
 )
 
-// maxInSet is the number of values that a SecretSet keeps.
+// maxInSet is the number of values, and of names, that a SecretSet keeps.
 const maxInSet = 1_000_000
 
 // A SecretSet has secrets that are too many to search a text for each, such as the API keys of a table. It is safe for concurrent use.
-// A nil one has none.
+// It also has the names that a Redactor leaves as they are. A nil one has nothing.
 type SecretSet struct {
 	mu      sync.Mutex
 	has     map[string]bool
 	byStart map[string][]string // by the first minDistinct bytes
+	names   map[string]bool
 }
 
 // Add adds a value, unless it is an ordinary word.
@@ -30,6 +32,31 @@ func (s *SecretSet) Add(value string) {
 		s.has[value] = true
 		s.byStart[value[:minDistinct]] = append(s.byStart[value[:minDistinct]], value)
 	}
+}
+
+// AddNames adds names, see Redactor.Names.
+func (s *SecretSet) AddNames(names ...string) {
+	if s == nil {
+		return
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.names == nil {
+		s.names = map[string]bool{}
+	}
+	for _, name := range names[:min(len(names), maxInSet-len(s.names))] {
+		s.names[name] = true
+	}
+}
+
+// Names returns those of AddNames.
+func (s *SecretSet) Names() []string {
+	if s == nil {
+		return nil
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return slices.Collect(maps.Keys(s.names))
 }
 
 // shownIn returns the values that a text has, whole or shortened.

@@ -64,13 +64,39 @@ func IsTooCommonToHide(value string) bool { return commonValue().MatchString(val
 // minDistinct is the length from which a value is unlikely to mean something else in another place.
 const minDistinct = 6
 
+// IsShort reports whether a value is so short that it may well occur by chance.
+func IsShort(value string) bool { return len(value) < minDistinct }
+
 // IsOrdinary reports whether a value may well mean something else in another place: it is short, or a plain word such as postgres.
-func IsOrdinary(value string) bool { return len(value) < minDistinct || plainWord().MatchString(value) }
+func IsOrdinary(value string) bool { return IsShort(value) || plainWord().MatchString(value) }
 
 // bearer matches the credentials of an HTTP request in a command or a log.
 var bearer = Regexp(`(?i)\b(?:(authorization\W{1,6})(?:bearer|basic|token|api-?key)|bearer)\s+([\w+/=.~%|-]+)`)
 
-// SecretsIn returns the secrets that a text gives away by their place: in a URL, after password= and after Bearer. It leaves out placeholders.
+var (
+	// userOfURL matches the scheme, the user and the password of a URL.
+	userOfURL = Regexp(`(?i)([a-z]+)://([^\s:/?#@'"]+)(?::([^\s/'"@]*))?@`)
+	// takesToken matches the schemes whose servers accept a token as the user.
+	takesToken = Regexp(`(?i)^(?:https?|wss?|nats)$`)
+	longRun    = Regexp(`[A-Za-z0-9]{16}`)
+)
+
+// IsGenerated reports whether a value is a token that is too long for a name with a number, such as customer_0001.
+func IsGenerated(value string) bool { return longRun().MatchString(value) && IsToken(value) }
+
+// isTokenAsUser reports whether the user of a URL is a secret.
+func isTokenAsUser(scheme, user, password string) bool {
+	if !takesToken().MatchString(scheme) {
+		return IsGenerated(user) // not: postgres://billing_user1@
+	}
+	if password == "" {
+		return !IsOrdinary(user) // not: https://git@
+	}
+	return IsToken(user) // as in https://TOKEN:x-oauth-basic@
+}
+
+// SecretsIn returns the secrets that a text gives away by their place: in a URL, after password=, after Bearer and after mysql -p.
+// It leaves out placeholders.
 func SecretsIn(s string) (secrets []string) {
 	for _, m := range userinfo().FindAllStringSubmatch(s, -1) {
 		password := strings.TrimSuffix(m[0][len(m[1]):], "@")
@@ -81,6 +107,12 @@ func SecretsIn(s string) (secrets []string) {
 		decoded, _ := url.PathUnescape(m[2])
 		secrets = append(secrets, m[2], decoded)
 	}
+	for _, m := range userOfURL().FindAllStringSubmatch(s, -1) {
+		if decoded, _ := url.PathUnescape(m[2]); isTokenAsUser(m[1], m[2], m[3]) {
+			secrets = append(secrets, m[2], decoded)
+		}
+	}
+	secrets = append(secrets, MySQLPasswordsIn(s)...)
 	for _, m := range passwordParameter().FindAllStringSubmatch(s, -1) {
 		secrets = append(secrets, strings.Trim(strings.TrimRight(m[0][len(m[1]):], ",.)]}"), `'"\`))
 	}

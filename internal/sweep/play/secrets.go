@@ -1,11 +1,14 @@
 package play
 
 import (
+	"maps"
 	"slices"
 	"strings"
 	"unicode"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/compare/naming"
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
 	"github.com/fencepostmq/fencepost/internal/text"
@@ -13,8 +16,11 @@ import (
 
 // This file finds the secrets in the tables of a run. A report may show any of them, as in the name of a row or in the program's log.
 
-// CollectSecrets adds them to those of the Spec.
+// CollectSecrets adds them to those of the Spec, and the names that must not be hidden.
 func CollectSecrets(s *spec.Spec, r *recording.Recording) {
+	for _, name := range namesIn(s, r) {
+		s.TableSecrets.AddNames(name, naming.PlainName(name, r.Name))
+	}
 	eachCell(r.Outputs, func(_, column string, value []byte) {
 		// A column such as dedup_token may have the ids of the input, by which a report names the records.
 		if text.IsSecretField(column, "") && !s.Input.Index.HasWord(string(value)) {
@@ -39,6 +45,30 @@ func CollectSecrets(s *spec.Spec, r *recording.Recording) {
 	}
 }
 
+// namesIn returns the topics, groups and tables of a run.
+func namesIn(s *spec.Spec, r *recording.Recording) (names []string) {
+	t := &r.Trace
+	names = slices.Concat(slices.Collect(maps.Keys(t.Topics)), slices.Collect(maps.Keys(t.Unknown)), slices.Collect(maps.Keys(t.Groups)), slices.Collect(maps.Keys(t.Joins)))
+	for _, commit := range t.Commits {
+		names = append(names, commit.Group)
+	}
+	if r.Survey == nil {
+		return names
+	}
+	hasRedis := slices.ContainsFunc(s.DependencySpecs, dependency.Spec.IsRedis)
+	for sink, columns := range r.Survey.Tables {
+		_, table := compare.SplitSink(sink)
+		// The table of some keys of Redis is named after them, and so may have a token, as with quota:TOKEN:today.
+		mayBeOfKeys := hasRedis && slices.ContainsFunc(columns, func(c compare.Column) bool { return c.Name == "key" })
+		if !mayBeOfKeys || onlyWords().MatchString(table) {
+			names = append(names, table)
+		}
+	}
+	return slices.Concat(names, r.Survey.Unused)
+}
+
+var onlyWords = text.Regexp(`^[a-z_.-]+$`)
+
 // keyPart matches the parts of quota:TOKEN and of quota{TOKEN}.
 var keyPart = text.Regexp(`[\w+/=.~%|-]+`)
 
@@ -60,15 +90,11 @@ func isSecretPart(label, part string) bool {
 	if uuidShape().MatchString(part) {
 		return text.MayNameSecret(label) || text.IsSecretField(label, part)
 	}
-	return isGenerated(part)
+	return text.IsGenerated(part)
 }
 
-var (
-	// longRun matches a value that is too long for a number such as customer_0001.
-	longRun = text.Regexp(`[A-Za-z0-9]{16}`)
-	// uuidShape matches a value that is generated, too, but is the usual id of a row.
-	uuidShape = text.Regexp(`^[[:xdigit:]]{8}(-[[:xdigit:]]{4}){3}-[[:xdigit:]]{12}$`)
-)
+// uuidShape matches a value that is generated, too, but is the usual id of a row.
+var uuidShape = text.Regexp(`^[[:xdigit:]]{8}(-[[:xdigit:]]{4}){3}-[[:xdigit:]]{12}$`)
 
 // isOriginalSecret decides about a value that exists before the input, and so comes from the user's database.
 func isOriginalSecret(s *spec.Spec, column, value string, isKey bool) bool {
@@ -79,13 +105,11 @@ func isOriginalSecret(s *spec.Spec, column, value string, isKey bool) bool {
 		return false
 	}
 	if text.MayNameSecret(column) { // such as session_id
-		return isGenerated(value) || uuidShape().MatchString(value)
+		return text.IsGenerated(value) || uuidShape().MatchString(value)
 	}
 	// The key of a table of quotas may be an API key, whatever its column is called. If the input has it, it is rather the id of a customer.
-	return isGenerated(value) && !isInInput(s, value)
+	return text.IsGenerated(value) && !isInInput(s, value)
 }
-
-func isGenerated(value string) bool { return longRun().MatchString(value) && text.IsToken(value) }
 
 func isInInput(s *spec.Spec, value string) bool {
 	if s.RequestFile != nil {

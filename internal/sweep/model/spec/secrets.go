@@ -2,6 +2,7 @@ package spec
 
 import (
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -33,9 +34,8 @@ var passwordInSQL = text.Regexp(`(?i)\b(?:password|identified\s+by)\s+[\\"]*'[\\
 // secretsInSettings returns the values that are secrets by their place in a command or in a variable.
 func (p *Program) secretsInSettings() (secrets []string) {
 	lines := slices.Concat(p.Command, []string{text.ShellLine(p.Command...), p.Setup, p.Teardown, p.Effects, p.Disturb, p.Signal})
-	for _, entry := range slices.Concat(p.FileEnv, p.Env, p.Processes, p.Dependencies) {
-		_, value, _ := strings.Cut(entry, "=")
-		lines = append(lines, value)
+	for _, entry := range slices.Concat(p.FileEnv, p.Env, p.Processes, p.Dependencies, os.Environ()) {
+		lines = append(lines, valueOf(entry))
 	}
 	for _, line := range lines {
 		secrets = slices.Concat(secrets, text.SecretsIn(line), labelledSecrets(line))
@@ -45,7 +45,8 @@ func (p *Program) secretsInSettings() (secrets []string) {
 	}
 	secrets = slices.DeleteFunc(secrets, noSecret().MatchString)
 	secrets = append(secrets, unencodedPasswords(strings.Join(lines, "\n"))...)
-	return slices.DeleteFunc(secrets, func(v string) bool { return text.IsTooCommonToHide(v) || hasPlaceholder().MatchString(v) })
+	secrets = slices.DeleteFunc(secrets, func(v string) bool { return text.IsTooCommonToHide(v) || hasPlaceholder().MatchString(v) })
+	return append(secrets, text.MySQLPasswordsIn(text.ShellLine(p.Command...))...) // also a short one, which is a word of its own
 }
 
 var urlWithLogin = text.Regexp(`[\w+:]+://\S+@[^\s'"]*`)
@@ -120,20 +121,56 @@ func pathTokens(url string) []string {
 // passwordVariables are those from which the sweep takes the password of a dependency, as the database's own client does.
 var passwordVariables = []string{"PGPASSWORD", "MYSQL_PWD", "REDISCLI_AUTH"}
 
-func inheritedPasswords() (entries []string) {
-	for _, name := range passwordVariables {
-		entries = append(entries, name+"="+os.Getenv(name))
+// isSecretVariable reports whether the value of a variable is a secret.
+func isSecretVariable(name, value string) bool {
+	if !text.IsSecretName(name) && !slices.Contains(passwordVariables, name) {
+		return false
 	}
-	return entries
+	if filepath.IsAbs(value) {
+		_, err := os.Stat(value)
+		return err != nil // a path only says where a secret is, as with TLS_KEY or SSH_ASKPASS
+	}
+	return !hasPlaceholder().MatchString(value)
 }
 
-// Redactor removes the secrets that the program and passwordVariables have, and some known ones.
-func (p *Program) Redactor(known ...string) *text.Redactor {
-	secrets, public := slices.Clone(known), []string{"password", "postgres", os.Getenv("PGUSER")}
-	for _, entry := range slices.Concat(p.FileEnv, p.Env, p.RequestsVars, assignmentsIn(p.Processes), inheritedPasswords()) {
+// inheritedSecrets returns those of the shell's variables. A shell has many that are not meant for the program, so a value that may be a word of
+// a report is public, as with MAX_TOKEN=4096 or SECRET_STORE=record.
+func inheritedSecrets() (secrets, public []string) {
+	for _, entry := range os.Environ() {
 		name, value, _ := strings.Cut(entry, "=")
-		isSecret := text.IsSecretName(name) || slices.Contains(passwordVariables, name)
-		if isSecret && !hasPlaceholder().MatchString(value) {
+		if !isSecretVariable(name, value) || text.IsTooCommonToHide(value) {
+			continue
+		}
+		isPassword := text.IsSecretField(name, value) && !text.IsShort(value)
+		if text.IsOrdinary(value) && !isPassword {
+			public = append(public, value)
+		} else {
+			secrets = append(secrets, value)
+		}
+	}
+	return secrets, public
+}
+
+// inputNames returns the topics and the files of the input.
+func (p *Program) inputNames() []string {
+	names := append(p.inputTopics(), p.Requests)
+	for _, entry := range p.Inputs {
+		names = append(names, valueOf(entry), filepath.Base(valueOf(entry)))
+	}
+	return names
+}
+
+// Redactor removes the secrets that the program and the shell have, and some known ones.
+func (p *Program) Redactor(known ...string) *text.Redactor {
+	secrets, doubtful := inheritedSecrets()
+	secrets, public := append(secrets, known...), []string{"password", "postgres", os.Getenv("PGUSER")}
+	variables := slices.Concat(p.FileEnv, p.Env, p.RequestsVars, assignmentsIn(p.Processes))
+	for _, name := range passwordVariables {
+		variables = append(variables, name+"="+os.Getenv(name))
+	}
+	for _, entry := range variables {
+		name, value, _ := strings.Cut(entry, "=")
+		if isSecretVariable(name, value) {
 			secrets = append(secrets, value)
 		}
 		isPlainKey := text.MayNameSecret(name) && !text.IsSecretField(name, value) && text.IsOrdinary(value) // as ROUTING_KEY=orders
@@ -151,11 +188,11 @@ func (p *Program) Redactor(known ...string) *text.Redactor {
 			public = append(public, match[1])
 		}
 	}
-	for _, value := range p.secretsInSettings() {
+	for _, value := range append(p.secretsInSettings(), doubtful...) {
 		if text.IsOrdinary(value) && !slices.Contains(secrets, value) {
 			public = append(public, value)
 		}
 		secrets = append(secrets, value)
 	}
-	return text.NewRedactor(secrets...).Public(public...)
+	return text.NewRedactor(secrets...).Public(public...).Names(p.inputNames()...)
 }

@@ -1,6 +1,12 @@
 package spec
 
-import "testing"
+import (
+	"cmp"
+	"strings"
+	"testing"
+
+	"github.com/fencepostmq/fencepost/internal/text"
+)
 
 func TestSecretsInSettings(t *testing.T) {
 	o := Program{
@@ -37,6 +43,52 @@ func TestUnencodedPasswords(t *testing.T) {
 	} {
 		if got := p.Redactor().Redact(in); got != want {
 			t.Errorf("%s\nbecame %s\nwant   %s", in, got, want)
+		}
+	}
+}
+
+func wantRedacted(t *testing.T, r *text.Redactor, cases map[string]string) {
+	t.Helper()
+	for in, want := range cases {
+		if got := r.Redact(in); got != cmp.Or(want, in) {
+			t.Errorf("%s\nbecame %s\nwant   %s", in, got, cmp.Or(want, in))
+		}
+	}
+}
+
+func TestSecretsOfTheShell(t *testing.T) {
+	dir := t.TempDir()
+	for name, value := range map[string]string{
+		"PAYMENTS_API_KEY": "first-11", "DB_PASSWORD": "swordfish", "SIGNING_KEY": "/second+22=", "ADMIN_PASS": "cell",
+		"AMQP_URL": "amqp://app:third33@localhost", "REPO": "https://fourth-44@localhost/a.git", "JAVA_OPTS": "-Xmx1g -Ddb.password=fifth55",
+		"PWD": dir, "ORIGINAL_PWD": dir, "SSH_ASKPASS": dir, "SSH_AUTH_SOCK": "/run/agent.1",
+		"FOO_TOKEN": "1", "USE_SECRET": "true", "MAX_TOKEN": "4096", "SECRET_STORE": "record", "CACHE_BYPASS": "always",
+		"ROUTING_KEY": "order_events", "SORT_KEY": "march_2",
+	} {
+		t.Setenv(name, value)
+	}
+	p := Program{Inputs: []string{"order_events=data/march_2.jsonl"}, Env: []string{"API_TOKEN=always"}}
+	wantRedacted(t, p.Redactor(), map[string]string{
+		"first-11 swordfish /second+22= third33 fourth-44 fifth55": "*** *** *** *** *** ***",
+		"ADMIN_PASS=cell in a cell":                                "ADMIN_PASS=*** in a cell",
+		"a token of --env: always":                                 "a token of --env: ***",
+		dir + "/app.py /run/agent.1":                               "",
+		`1 record of 4096, {"key": 1, "token": true}`:              "",
+		"order_events-0 from march_2.jsonl":                        "",
+	})
+}
+
+func TestSecretsInCommand(t *testing.T) {
+	for command, want := range map[string]string{
+		"mysql -uroot -proot shop":                   "mysql -uroot -p*** shop",
+		"./run mariadb-dump -pab":                    "./run mariadb-dump -p***",
+		"mysql -pa$b;c":                              "mysql -p***",
+		"./api --repo=https://tok_4711@localhost/a":  "./api --repo=https://***@localhost/a",
+		"./api -db mysql -port 80 https://git@local": "./api -db mysql -port 80 https://git@local",
+	} {
+		p := Program{Command: strings.Fields(command)}
+		if got := strings.Join(p.Redactor().RedactCommand(p.Command), " "); got != want {
+			t.Errorf("%s\nbecame %s\nwant   %s", command, got, want)
 		}
 	}
 }

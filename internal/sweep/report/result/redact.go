@@ -14,7 +14,7 @@ func (r *Result) SetSecrets(secrets *text.Redactor) { r.secrets = secrets }
 func (r *Result) Redact() {
 	command, notRun := r.Command, r.NotRun
 	r.Command, r.NotRun = nil, nil
-	r.secrets = redactTexts(r, r.secrets)
+	r.secrets = RedactTexts(r, r.secrets)
 	r.Command, r.NotRun = r.RedactCommand(command), notRun
 }
 
@@ -24,13 +24,16 @@ func (r *Result) RedactCommand(words []string) []string {
 }
 
 // Redact removes secrets from all texts of a single run.
-func (r *SingleResult) Redact(secrets *text.Redactor) { redactTexts(r, secrets) }
+func (r *SingleResult) Redact(secrets *text.Redactor) { r.secrets = RedactTexts(r, secrets) }
+
+// Secrets returns what Redact has removed.
+func (r *SingleResult) Secrets() *text.Redactor { return r.secrets }
 
 // Redact removes secrets from all texts of a finding.
-func (f *Finding) Redact(secrets *text.Redactor) { redactTexts(f, secrets) }
+func (f *Finding) Redact(secrets *text.Redactor) { RedactTexts(f, secrets) }
 
-// redactTexts hides in all texts of a result what is a secret in one of them, and returns the Redactor that does so.
-func redactTexts(result any, secrets *text.Redactor) *text.Redactor {
+// RedactTexts hides in all texts behind a pointer what is a secret in one of them, and returns the Redactor that does so.
+func RedactTexts(result any, secrets *text.Redactor) *text.Redactor {
 	var texts []string
 	eachText(reflect.ValueOf(result), func(v reflect.Value) { texts = append(texts, v.String()) })
 	secrets = secrets.Learn(texts...)

@@ -197,4 +197,6 @@ type SingleResult struct {
 	Note     string    `json:"note,omitempty"`
 	Compared bool      `json:"compared"` // with runs without faults
 	Whole    bool      `json:"whole"`    // every input record has had its effect
+
+	secrets *text.Redactor
 }
