@@ -113,6 +113,23 @@ func testMySQLOriginal(t *testing.T, my *servertest.MySQL) {
 			t.Errorf("the notes are %q", notes)
 		}
 	})
+	t.Run("accounts", func(t *testing.T) {
+		p, admin := start(t, server, Run{}), my.URL(servertest.Admin, "")
+		statements := []string{"CREATE USER 'report''s'@'10.%' IDENTIFIED BY 'first', viewer@localhost", "CREATE ROLE IF NOT EXISTS `auditor`"}
+		for _, sql := range statements {
+			wantErrorWith(t, sql, run(t, p, sql), "Create it once yourself")
+			servertest.MustQuery(t, admin, sql)
+		}
+		const accounts = "SELECT concat(user, host, authentication_string) FROM mysql.user ORDER BY 1"
+		before := servertest.MustQuery(t, admin, accounts)
+		for _, sql := range statements {
+			check(t, run(t, p, strings.Replace(sql, "first", "second", 1)))
+		}
+		wantErrorWith(t, "one of two is new", run(t, p, "CREATE USER viewer@localhost, viewer@elsewhere"), "'viewer'@'elsewhere' was rejected")
+		if after := servertest.MustQuery(t, admin, accounts); !slices.Equal(before, after) {
+			t.Errorf("the accounts have gone from\n%q to\n%q", before, after)
+		}
+	})
 	t.Run("a computed statement of a user who can only read", func(t *testing.T) {
 		p := start(t, open(t, "DB="+my.URL(servertest.User, other), Options{}), Run{})
 		check(t, run(t, p, "SET @s = 'DELETE FROM items'; PREPARE s FROM @s; EXECUTE s"))

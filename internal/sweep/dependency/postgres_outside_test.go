@@ -5,6 +5,7 @@ package dependency
 import (
 	"fmt"
 	"net/url"
+	"os"
 	"path"
 	"slices"
 	"strings"
@@ -139,13 +140,24 @@ func testForeignTables(t *testing.T, pg *servertest.Postgres) {
 		wantStock(t, "101")
 	})
 
-	t.Run("dblink of a migration", func(t *testing.T) {
-		server := open(t, "DB="+pg.URL(servertest.Admin, newShop(t, servertest.Admin, "")), Options{})
-		p := start(t, server, Run{})
-		wantOutside(t, server)
-		servertest.MustQuery(t, p.Vars(1)["DB"], "CREATE EXTENSION dblink; CREATE SERVER link FOREIGN DATA WRAPPER dblink_fdw; CREATE FOREIGN TABLE unusable () SERVER link")
-		check(t, p.Close())
-		wantOutside(t, server, "has the extension dblink")
+	t.Run("dblink", func(t *testing.T) {
+		const install = "CREATE EXTENSION dblink; CREATE SERVER link FOREIGN DATA WRAPPER dblink_fdw; CREATE FOREIGN TABLE unusable () SERVER link;"
+		call := "SELECT dblink_exec('" + warehouse + "', 'DELETE FROM stock')"
+		function := "CREATE FUNCTION clear() RETURNS text LANGUAGE sql AS $$" + call + "$$;"
+		for name, c := range map[string]struct{ user, original, migration, sql string }{
+			"in a function":             {servertest.Admin, install + function, ";", "SELECT clear()"},
+			"of a migration":            {servertest.Admin, "", install + function, "SELECT clear()"},
+			"that a superuser installs": {servertest.User, install, ";", call},
+		} {
+			server := open(t, "DB="+pg.URL(c.user, newShop(t, servertest.Admin, c.original)), Options{})
+			conn := connect(t, start(t, server, Run{}).Vars(1)["DB"])
+			check(t, exec(conn, c.migration))
+			wantErrorWith(t, name, exec(conn, c.sql), flag)
+			wantOutside(t, server, "a call of dblink was rejected")
+		}
+		_, err := open(t, "DB="+pg.URL(servertest.User, newShop(t, servertest.Admin, install+function)), Options{}).Start(t.Context(), Run{})
+		wantErrorWith(t, "a function that the URL's user cannot stop", err, "function public.clear calls dblink")
+		wantStock(t, "101")
 	})
 
 	t.Run("the user's own event trigger, and a --setup that resets the clone", func(t *testing.T) {
@@ -241,9 +253,66 @@ func testServerStatements(t *testing.T, pg *servertest.Postgres) {
 	}
 }
 
+// testSharedObjects has a superuser, so only the proxy protects the server.
+func testSharedObjects(t *testing.T, pg *servertest.Postgres) {
+	shop, admin, file := path.Base(pg.NewDatabase(t, "CREATE TABLE parameter (role text)")), pg.URL(servertest.Admin, "postgres"), path.Join(pg.Dir, "written")
+	servertest.MustQuery(t, admin, `CREATE ROLE "Old reader"; CREATE ROLE clerk IN ROLE "Old reader"`)
+	state := func() []string {
+		return append(serverState(t, pg), servertest.MustQuery(t, admin,
+			"SELECT a::text FROM pg_authid a UNION ALL SELECT m::text FROM pg_auth_members m UNION ALL SELECT s::text FROM pg_db_role_setting s WHERE setdatabase = 0 ORDER BY 1")...)
+	}
+	before := state()
+	server := open(t, "DB="+pg.URL(servertest.Admin, shop), Options{})
+	p := start(t, server, Run{})
+	conn, names := connect(t, p.Vars(1)["DB"]), strings.NewReplacer("shop", shop, "FILE", file)
+	check(t, exec(conn, "CREATE FOREIGN DATA WRAPPER w; CREATE SERVER s FOREIGN DATA WRAPPER w"))
+
+	for protocol, send := range protocols {
+		for _, sql := range []string{
+			`CREATE ROLE "Old reader"`, "create user CLERK password 'new' superuser", `GRANT "Old reader" TO clerk`, "DROP ROLE IF EXISTS nobody",
+			"DO $$ BEGIN IF NOT EXISTS (SELECT FROM pg_roles WHERE rolname = 'clerk') THEN CREATE ROLE clerk; END IF; END $$",
+			"DO $$ BEGIN EXECUTE 'CREATE ROLE clerk'; EXCEPTION WHEN duplicate_object THEN END $$",
+			"DO $$ BEGIN EXECUTE format('ALTER DATABASE %I SET app.w = 1', current_database()); COMMIT; END $$",
+			"ALTER ROLE admin SET app.v = 'of the role'", "GRANT SELECT ON parameter TO clerk", "COMMENT ON COLUMN parameter.role IS 'a'",
+			"CREATE USER MAPPING IF NOT EXISTS FOR clerk SERVER s", "COPY (SELECT role FROM parameter WHERE role SIMILAR TO 'a') TO STDOUT",
+			"SELECT datname, 'pg_reload_conf()' FROM pg_database",
+		} {
+			if err := send(conn, t, sql); err != nil {
+				t.Errorf("%s, %s: %v", protocol, sql, err)
+			}
+		}
+		wantErrorWith(t, protocol, send(conn, t, "CREATE DATABASE "+shop), "already exists (SQLSTATE 42P04)")
+	}
+	if got := servertest.MustQuery(t, p.Vars(1)["DB"], "SHOW app.v"); got[0] != "of the role" {
+		t.Errorf("the role has the setting %q in the copy", got)
+	}
+	wantOutside(t, server)
+
+	for protocol, send := range protocols {
+		wantErrorWith(t, protocol, send(conn, t, "CREATE ROLE newcomer"), "Create it once yourself")
+		for _, sql := range []string{
+			"DO $$ BEGIN CREATE USER newcomer; EXCEPTION WHEN duplicate_object THEN END $$", "ALTER ROLE clerk PASSWORD 'new'", "ALTER USER clerk RESET ALL",
+			`DROP ROLE "Old reader"`, "GRANT billing TO clerk", `REVOKE "Old reader" FROM clerk`, "COMMENT ON ROLE clerk IS 'a'", "REASSIGN OWNED BY billing TO clerk",
+			"DO $$ BEGIN EXECUTE format('ALTER ROLE %I PASSWORD %L', 'clerk', 'new'); END $$", "DO $$ BEGIN EXECUTE 'ALTER DATABASE shop SET app.v = 1'; END $$",
+			"CREATE DATABASE another", "GRANT ALL ON TABLESPACE pg_default TO clerk", "ALTER TABLESPACE pg_default SET (seq_page_cost = 2)",
+			"COPY parameter TO 'FILE'", "COPY parameter (role) FROM PROGRAM 'touch FILE'", "SELECT lo_export(lo_create(0), 'FILE')",
+			"DO $$ BEGIN PERFORM pg_catalog.pg_reload_conf(); END $$", "UPDATE pg_catalog.pg_database SET datconnlimit = 5 WHERE datname = 'shop'",
+		} {
+			wantErrorWith(t, protocol+", "+sql, send(conn, t, names.Replace(sql)), "--allow-foreign-writes")
+		}
+	}
+	wantOutside(t, server, `CREATE ROLE "newcomer" was rejected`, "a write to pg_database was rejected")
+	if _, err := os.Stat(file); err == nil {
+		t.Error("the server has written a file")
+	}
+	if after := state(); !slices.Equal(after, before) {
+		t.Errorf("the server has\n%q\nand had\n%q", after, before)
+	}
+}
+
 func testChangesThatStay(t *testing.T, pg *servertest.Postgres) {
 	shop := path.Base(pg.NewDatabase(t, ""))
-	server := open(t, "DB="+pg.URL(servertest.Admin, shop), Options{})
+	server := open(t, "DB="+pg.URL(servertest.Admin, shop), Options{AllowForeignWrites: true})
 	p := start(t, server, Run{})
 	servertest.MustQuery(t, p.Vars(1)["DB"], fmt.Sprintf(`CREATE ROLE passing; DROP ROLE passing; CREATE ROLE "App reader"; ALTER ROLE billing SET app.key = 'k3y';
 		DO $$ BEGIN EXECUTE 'ALTER DATABASE %s SET app.key = k3y'; EXECUTE 'REVOKE TEMP ON DATABASE %[1]s FROM PUBLIC'; END $$`, shop))
@@ -259,7 +328,7 @@ func testChangesThatStay(t *testing.T, pg *servertest.Postgres) {
 	}
 
 	// The database of a run may be gone in the end.
-	server = open(t, "DB="+pg.URL(servertest.Admin, "")+"{run}", Options{})
+	server = open(t, "DB="+pg.URL(servertest.Admin, "")+"{run}", Options{AllowForeignWrites: true})
 	own := path.Base(pg.NewDatabase(t, ""))
 	p = start(t, server, Run{Expand: strings.NewReplacer("{run}", own).Replace})
 	servertest.MustQuery(t, p.Vars(1)["DB"], "CREATE ROLE of_run")

@@ -42,6 +42,7 @@ func TestPostgres(t *testing.T) {
 	t.Run("pg_hba.conf", func(t *testing.T) { testOneDatabaseAdmitted(t, pg) })
 	t.Run("foreign tables", func(t *testing.T) { testForeignTables(t, pg) })
 	t.Run("statements for the server", func(t *testing.T) { testServerStatements(t, pg) })
+	t.Run("roles and files", func(t *testing.T) { testSharedObjects(t, pg) })
 	t.Run("changes that stay", func(t *testing.T) { testChangesThatStay(t, pg) })
 	t.Run("replication slots", func(t *testing.T) { testSlots(t, pg) })
 	t.Run("prepared transactions", func(t *testing.T) { testPrepared(t, pg) })

@@ -21,7 +21,8 @@ type borders struct {
 	usesOriginal    bool     // the connection has chosen its database by the name of an original
 	packages        []string // of the clone, in MariaDB
 	xids            *xids
-	areOpen         bool // other databases and the server may be changed
+	hasAccount      func(account string) bool // asks the server
+	areOpen         bool                      // other databases and the server may be changed
 }
 
 func (b borders) isSame(x, y string) bool { return x == y || b.foldsCase && strings.EqualFold(x, y) }
@@ -40,7 +41,7 @@ const (
 
 func (b borders) whyClosed(name string) string {
 	if slices.Contains(b.dependencies, name) {
-		return fmt.Sprintf("a statement that may change database %q was rejected, because its --dependency has no copy on this server; see fencepost docs database-copies#when-mysql-gets-no-copy", name)
+		return fmt.Sprintf("a statement that may change database %q was rejected, because its --dependency has no copy on this server; give it a URL without a placeholder", name)
 	}
 	return fmt.Sprintf("a statement that may change database %q was rejected, because only the database of the URL has a copy; %s", name, foreignRemedy)
 }
@@ -77,9 +78,7 @@ func (e *edits) apply(sql string) (confined, why string) {
 		e.separateLocks(s)
 		e.separateXIDs(s)
 		e.confinePrepared(s)
-		if changesServer(s) && !e.areOpen {
-			e.reject(fmt.Sprintf("%s was rejected, because it would change your server; %s", strings.ToUpper(s[0].Text+" "+s[min(1, len(s)-1)].Text), foreignRemedy))
-		}
+		e.keepServer(s)
 		rest = rest[min(end, len(rest)):]
 	}
 	if len(e.texts) == 0 {
@@ -176,21 +175,4 @@ func (e *edits) confinePrepared(s sqltext.Lexemes) {
 		}
 		e.texts[s[at].Start] = "'DO `fencepost rejects a computed statement`'"
 	}
-}
-
-// changesServer reports whether a statement changes settings or accounts, which no clone has.
-func changesServer(s sqltext.Lexemes) bool {
-	if s.Has(0, "set") {
-		isGlobal := func(l sqltext.Lexeme) bool {
-			scope, _, _ := strings.Cut(strings.TrimPrefix(l.Text, "@@"), ".")
-			return sqltext.IsOneOf(scope, []string{"global", "persist", "persist_only", "password"})
-		}
-		for i := 1; i < len(s); i++ {
-			if (i == 1 || s.Has(i-1, ",")) && isGlobal(s[i]) {
-				return true
-			}
-		}
-	}
-	return s.HasOneOf(0, "grant", "revoke", "shutdown", "restart", "install", "uninstall") ||
-		s.HasOneOf(0, "create", "alter", "drop", "rename") && s.HasOneOf(1, "user", "role")
 }

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-var shop = borders{original: "shop", clone: "copy", xids: new(xids)}
+var shop = borders{original: "shop", clone: "copy", xids: new(xids), hasAccount: func(string) bool { return false }}
 
 func TestConfine(t *testing.T) {
 	// In each statement, SHOP is the name that must become that of the copy.
@@ -29,6 +29,7 @@ func TestConfine(t *testing.T) {
 		"ALTER DATABASE SHOP CHARACTER SET utf8mb4",
 		"SELECT crm.id FROM customers crm JOIN crm.notes; UPDATE customers crm SET crm.n = 1",
 		"INSERT INTO orders SELECT * FROM crm.orders; SET @a = 1, SESSION sql_mode = ''",
+		"START TRANSACTION; FLUSH PRIVILEGES; INSERT INTO outfile (soname) VALUES ('a'); CREATE SPATIAL INDEX i ON server (g); ALTER TABLE user CHANGE a b int",
 		`SELECT 'it\'s shop.a', "shop.a" # shop.a`,
 	} {
 		got, why := shop.confine(strings.ReplaceAll(sql, "SHOP", "shop"), true)
@@ -40,6 +41,9 @@ func TestConfine(t *testing.T) {
 		"INSERT crm.a SELECT * FROM shop.a", "DELETE FROM b USING a JOIN crm.b", "DROP TABLE a, `crm`.`b`", "SELECT crm.book(1)", "UPDATE mysql.user SET x = 1",
 		"CREATE VIEW v AS SELECT * FROM crm.a", "WITH c AS (SELECT 1) DELETE FROM crm.a", "DO 1; /*!50000 TRUNCATE crm.a */", "PREPARE s FROM 'DELETE FROM crm.a'",
 		"EXECUTE IMMEDIATE concat('a', 'b')", "PREPARE s FROM 'DELETE FROM sh' 'op.a'", "SET @a = 1, @@GLOBAL.x = 1", "GRANT ALL ON shop.* TO ana",
+		"PURGE BINARY LOGS TO 'a'", "RESET MASTER", "CHANGE MASTER TO master_port = 1", "STOP REPLICA", "FLUSH LOGS", "FLUSH TABLES WITH READ LOCK", "LOCK INSTANCE FOR BACKUP",
+		"CREATE OR REPLACE USER ana", "SET DEFAULT ROLE a FOR ana", "CREATE UNDO TABLESPACE u", "DROP SERVER s", "CREATE FUNCTION f RETURNS string SONAME 'f.so'",
+		"SELECT * FROM a INTO OUTFILE 'a.csv'", "SELECT 1 INTO DUMPFILE 'a'", "CREATE USER ana",
 	} {
 		if got, why := shop.confine(sql, true); why == "" {
 			t.Errorf("%s is not rejected, and becomes %s", sql, got)

@@ -64,7 +64,7 @@ func open(ctx context.Context, c database.Config) (database.Database, error) {
 		return nil, err
 	}
 	s := &Source{target: t, url: c.URL, id: database.NewID(), touched: c.Touched, template: t.database}
-	s.borders = borders{original: t.database, dependencies: c.Dependencies, areOpen: c.AllowsForeignWrites, xids: new(xids)}
+	s.borders = borders{original: t.database, dependencies: c.Dependencies, areOpen: c.AllowsForeignWrites, xids: new(xids), hasAccount: s.hasAccount}
 	if s.pool, err = newPool(t); err != nil {
 		return nil, err
 	}

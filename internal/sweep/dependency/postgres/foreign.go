@@ -11,7 +11,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
-// This file keeps writes away from the foreign tables of a clone, because their rows are on the real servers.
+// This file keeps writes away from the foreign tables of a clone and from dblink, because both lead to real servers.
 //
 // A row trigger rejects them. It works with each wrapper and for each role, and it lets an UPDATE of a partitioned table pass
 // that changes no row of a foreign partition.
@@ -20,7 +20,7 @@ const (
 	// rejectedPrefix begins the message of each error that the sweep makes the server raise.
 	rejectedPrefix = "fencepost: "
 	// foreignRemedy says why a foreign table cannot be written, and what helps.
-	foreignRemedy = "because the rows of a foreign table are on a real server, which has no copy. --allow-foreign-writes allows it"
+	foreignRemedy = "because the rows of a foreign table are on a real server, which has no copy. " + allowRemedy
 )
 
 // exposedQuery lists the foreign tables that can be written. PostgreSQL 14 and 15 can truncate one, but have no trigger for that.
@@ -37,17 +37,31 @@ SELECT * FROM (
 	WHERE w.fdwhandler <> 0 OFFSET 0
 ) f WHERE is_writable OR is_truncatable`
 
-// protectBlock is PL/pgSQL that protects the foreign tables as far as the current role may. A superuser puts the trigger's function in
+// dblinkQuery lists the dblinkFunctions that still reach other servers.
+const dblinkQuery = `
+SELECT oid, proname, pronamespace, pg_has_role(proowner, 'USAGE') AS is_own FROM pg_proc
+WHERE proname IN ('dblink', 'dblink_exec', 'dblink_open', 'dblink_send_query') AND probin ~ 'dblink$'`
+
+// dblinkCallerQuery returns a function that calls one of those. The proxy does not see that call.
+const dblinkCallerQuery = `
+SELECT oid::regproc FROM pg_proc WHERE probin IS NULL AND prosrc ~* '\mdblink(_exec|_open|_send_query)?\s*\(' AND EXISTS (` + dblinkQuery + `) LIMIT 1`
+
+// protectBlock is PL/pgSQL that protects the foreign tables and replaces dblink, as far as the current role may. A superuser puts the trigger's function in
 // pg_catalog, where migration tools do not look.
 const protectBlock = `
 DECLARE
 	f record;
 	home regnamespace;
 BEGIN
-	IF current_setting('fencepost.protecting', true) = 'on' OR NOT EXISTS (SELECT FROM pg_foreign_table) THEN
+	IF current_setting('fencepost.protecting', true) = 'on' OR NOT EXISTS (SELECT FROM pg_foreign_table) AND NOT EXISTS (` + dblinkQuery + `) THEN
 		RETURN;
 	END IF;
 	PERFORM set_config('fencepost.protecting', 'on', true);
+	FOR f IN SELECT * FROM (` + dblinkQuery + `) d WHERE is_own LOOP
+		EXECUTE format('CREATE OR REPLACE FUNCTION %s.%I(%s) RETURNS %s LANGUAGE plpgsql AS %L',
+			f.pronamespace::regnamespace, f.proname, pg_get_function_arguments(f.oid), pg_get_function_result(f.oid),
+			$body$BEGIN RAISE insufficient_privilege USING MESSAGE = '` + rejectedPrefix + whyDblink + `'; END$body$);
+	END LOOP;
 	FOR f IN ` + exposedQuery + ` LOOP
 		BEGIN
 			IF f.is_writable AND f.tgenabled IS NULL THEN
@@ -119,8 +133,18 @@ func (c *Clone) Protect(ctx context.Context) error {
 			tables = append(tables, unprotected{schema: row[0], name: row[1], isVisible: row[2] == "t"})
 		}
 		c.unprotected.Store(tables)
-		return nil
+		return checkDblink(ctx, conn)
 	})
+}
+
+// checkDblink returns an error if a function of the clone can write through dblink, which only the extension's owner can replace.
+func checkDblink(ctx context.Context, conn *pgconn.PgConn) error {
+	rows, err := query(ctx, conn, dblinkCallerQuery)
+	if err != nil || len(rows) == 0 {
+		return err
+	}
+	return fmt.Errorf("function %s calls dblink, and so may write to a real server in each run. With a superuser in the URL, the sweep rejects those calls; %s",
+		text.Printable(rows[0][0]), allowRemedy)
 }
 
 // protect returns the rows of unprotectedQuery. A user without foreign tables needs no right to use PL/pgSQL.
@@ -137,12 +161,15 @@ func protect(ctx context.Context, conn *pgconn.PgConn) ([][]string, error) {
 
 // Leaks returns a sentence for each way by which a write can leave the clone in spite of Protect.
 func (c *Clone) Leaks(ctx context.Context) (leaks []string) {
+	if c.source.allowsForeignWrites {
+		return nil
+	}
 	c.with(ctx, func(conn *pgconn.PgConn) error { //nolint:errcheck // the server of a run may have stopped
-		rows, err := query(ctx, conn, "SELECT 1 FROM pg_extension WHERE extname = 'dblink'")
+		rows, err := query(ctx, conn, dblinkQuery)
 		if len(rows) > 0 {
-			leaks = append(leaks, "the database has the extension dblink. What the program writes with it reaches a real server in each run, and is not compared")
+			leaks = append(leaks, "the database has the extension dblink. What a function or a view writes with it reaches a real server in each run, and is not compared")
 		}
-		if err != nil || c.source.allowsForeignWrites {
+		if err != nil {
 			return err
 		}
 		rows, err = query(ctx, conn, leakQuery)

@@ -54,14 +54,12 @@ func (c *Clone) unprotectedTables() []unprotected {
 	return tables
 }
 
-// rejectUnprotected returns a statement that fails if s writes an unprotected table, or else "". It fails as early as Parse,
-// because it lacks the parameters that a client would bind.
+// rejectUnprotected returns a statement that fails if s writes an unprotected table, or else "".
 func (c *Clone) rejectUnprotected(s sqltext.Lexemes) string {
 	tables := c.unprotectedTables()
 	for _, at := range targets(s) {
 		if i := slices.IndexFunc(tables, func(t unprotected) bool { return t.isAt(s, at) }); i >= 0 {
-			why := fmt.Sprintf("%sa write to %s.%s was rejected, %s", rejectedPrefix, tables[i].schema, tables[i].name, foreignRemedy)
-			return "SELECT " + dollarQuote(why) + "::int"
+			return earlyRejection(fmt.Sprintf("a write to %s.%s was rejected, %s", tables[i].schema, tables[i].name, foreignRemedy))
 		}
 	}
 	return ""
