@@ -141,7 +141,7 @@ func testApplicationWithCounter(t *testing.T, server sqlServer) {
 	effects := []string{"--effects", "psql -Atc " + query + " {DATABASE_URL}"}
 	if isMySQL(server) {
 		client := servertest.Find(t, "mariadb", "mariadb-client") + " --no-defaults -h {DATABASE_URL.host} -P {DATABASE_URL.port} -u " + servertest.User + " -p" + servertest.Password
-		effects = []string{"--copy", "DATABASE_URL", "--effects", client + " -Ne " + query + " {DATABASE_URL.database}"}
+		effects = []string{"--effects", client + " -Ne " + query + " {DATABASE_URL.database}"}
 	}
 	flags := append(effects, "--only", "worker:offset_commit/before/kill", "--ignore", "ledger")
 	r := sweepCommand(t, nil, flags, threeProcesses.args(t, server, "books-again"))

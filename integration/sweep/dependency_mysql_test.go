@@ -10,7 +10,6 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/model/note"
 	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
 	"github.com/fencepostmq/fencepost/internal/testkit/servertest"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
@@ -47,7 +46,7 @@ func TestMySQLOriginal(t *testing.T) {
 		database := newBilling(t, my)
 		write := `mariadb --no-defaults -S "$SOCKET" -u admin -p"$PASSWORD" -e "INSERT INTO $DATABASE.inbox (order_id) VALUES ('{run}')"`
 		env := []string{"SOCKET=" + my.Socket, "PASSWORD=" + servertest.Password, "DATABASE=" + path.Base(database)}
-		r := sweepCommand(t, env, oneCell(t, database, "--setup", write, "--copy", "DATABASE_URL"), service(t, "sql-inbox", ""))
+		r := sweepCommand(t, env, oneCell(t, database, "--setup", write), service(t, "sql-inbox", ""))
 		wantBypassNote(t, r, `has been changed, first in table "inbox", and the sweep cannot tell by whom`)
 	})
 	t.Run("a login that only the program has", func(t *testing.T) {
@@ -63,14 +62,6 @@ func TestMySQLOriginal(t *testing.T) {
 			t.Errorf("exit code %d, want 2 and the missing user", code)
 		}
 		wantRows(t, database, "0")
-
-		r := sweepCommand(t, nil, append(flags, "--allow-foreign-writes"), service(t, "relay", "")) // a plain proxy compares only topics
-		isWarning := func(n note.Note) bool {
-			return n.Name == "no-copy" && strings.Contains(n.Text, "your real database")
-		}
-		if !r.Passed() || !slices.ContainsFunc(r.Notes, isWarning) {
-			t.Errorf("with --allow-foreign-writes the notes are %v", r.Notes)
-		}
 	})
 	t.Run("Ctrl-C", func(t *testing.T) {
 		database := newBilling(t, my)

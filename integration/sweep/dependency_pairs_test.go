@@ -25,9 +25,6 @@ func dependencyFlags(t *testing.T, server sqlServer, design string) []string {
 	switch design {
 	case "sql-cache":
 		redis := servertest.Find(t, "redis-server", "redis-server")
-		if isMySQL(server) { // with --setup it gets no copy by default
-			flags = append(flags, "--copy", "DATABASE_URL")
-		}
 		return append(flags, "--setup", redis+" --bind 127.0.0.1 --port {port:cache} --dir {dir} &", "--dependency", "REDIS_URL=redis://127.0.0.1:{port:cache}")
 	case "sql-outbox":
 		return append(flags, "--expect", "invoices=at-least-once")

@@ -36,19 +36,18 @@ func wantChanged(t *testing.T, url string, want bool) {
 func TestDependencyRedisOriginal(t *testing.T) {
 	t.Parallel()
 	const sweep, useModule = "sweep --only offset_commit/after/kill/first ", "TINY.ONE"
-	const beginsAgain = `(?s)begins again without a copy.*real data there; there is no copy, because \S+ lacks the module "tiny"`
+	const lacks = `, and \S+ lacks the module "tiny". Put a redis-server like yours into the PATH`
+	const commands = `test "$(redis-cli --no-auth-warning -p {REDIS_URL.port} -a "$PASSWORD" incr of-commands)" -gt 0 && test "$REDIS_URL" = {REDIS_URL}`
 	for name, c := range map[string]struct {
 		flags, firstCommand, want string
+		commands                  []string // the flags that get a command which writes to Redis
 		code                      int
-		isChanged                 bool
 	}{
-		"an unused module":               {flags: sweep + "--forbid real-data", firstCommand: "PING", want: "copies of redis"},
-		"a module":                       {flags: sweep, firstCommand: useModule, want: `(?s)WARNING.*` + beginsAgain, isChanged: true},
-		"a module in a script":           {flags: "sweep --list", firstCommand: `EVAL "return redis.call('tiny.one')" 0`, want: beginsAgain, isChanged: true},
-		"a module with --copy":           {flags: sweep + "--copy REDIS_URL", firstCommand: useModule, want: `uses TINY.ONE, and \S+ lacks the module "tiny"`, code: 2},
-		"a module in a single run":       {firstCommand: useModule, want: "the run uses your real Redis", isChanged: true},
-		"--setup":                        {flags: sweep + "--setup true --forbid real-data", want: `WARNING .*--require-copy REDIS_URL.*--forbid copy-off`, isChanged: true},
-		"a required copy with --disturb": {flags: sweep + "--require-copy REDIS_URL --disturb true", want: "no copy, because --disturb", code: 2},
+		"an unused module":         {flags: sweep, firstCommand: "PING", want: "copies of redis"},
+		"a module":                 {flags: sweep, firstCommand: useModule, want: "uses TINY.ONE" + lacks, code: 2},
+		"a module in a script":     {flags: "sweep --list", firstCommand: `EVAL "return redis.call('tiny.one')" 0`, want: "in a script" + lacks, code: 2},
+		"a module in a single run": {firstCommand: useModule, want: "uses TINY.ONE" + lacks, code: 2},
+		"commands":                 {flags: sweep + "--forbid teardown", commands: []string{"--setup", "--effects", "--teardown", "--disturb"}, want: "PASSED"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			command := service(t, "redis-counter", "")
@@ -56,9 +55,12 @@ func TestDependencyRedisOriginal(t *testing.T) {
 			url := redisWithModule(t)
 			flags := append(strings.Fields(c.flags), "--input", "orders="+ordersFile(t), "--env", "FIRST_COMMAND="+c.firstCommand,
 				"--dependency", "REDIS_URL="+url, "--dependency", "DATABASE_URL="+newBilling(t, postgres.Get(t)))
+			for _, flag := range c.commands {
+				flags = append(flags, flag, strings.Replace(commands, "$PASSWORD", servertest.Password, 1))
+			}
 			output, code := inProject(t, t.TempDir(), append(flags, command...)...)
 			wantMatches(t, output, c.want)
-			wantChanged(t, url, c.isChanged)
+			wantChanged(t, url, false)
 			if code != c.code {
 				t.Errorf("exit code %d:\n%s", code, output)
 			}

@@ -98,7 +98,7 @@ func TestRedisCopyEndsWithAKilledSweep(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "port")
 	sweep := commandtest.Start(t, nil, "", commandtest.Path(t), "sweep", "--parallel", "1", "--input", "orders="+ordersFile(t), "--dependency", "REDIS_URL="+usersRedis(t),
-		"--copy", "REDIS_URL", "--setup", "echo {REDIS_URL.port} >"+file, "--", "sleep", "600")
+		"--setup", "echo {REDIS_URL.port} >"+file, "--", "sleep", "600")
 	tick := time.NewTicker(20 * time.Millisecond)
 	defer tick.Stop()
 	var port []byte
