@@ -504,7 +504,7 @@ paths:
   /groups/{group}/members:
     delete:
       summary: Remove members from a consumer group
-      description: As if their sessions had ended. Their partitions are free at once. A member that is still alive joins again.
+      description: As if their sessions had ended. Their partitions are free at once. A member that is still alive joins again. In front of a real cluster, only clients of the gateway are removed.
       parameters:
         - {name: group, in: path, required: true, schema: {type: string}}
         - {name: member, in: query, description: "The id or the instance id of a member. May be repeated. Without it, all members that are not static.", schema: {type: string}}
@@ -535,7 +535,7 @@ paths:
       responses:
         "204": {description: It has ended.}
         "404":
-          description: There is no such transaction.
+          description: There is no such transaction, or its producer is no client of the gateway.
           content: {application/json: {schema: {$ref: "#/components/schemas/Error"}, examples: {one: {value: {error: 'the transactional id "billing-1" has no open transaction'}}}}}
   /wait/assigned:
     get:
