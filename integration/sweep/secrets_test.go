@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
 	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
 )
@@ -91,6 +92,15 @@ func TestSecretsOfTheShell(t *testing.T) {
 			t.Errorf("%s hides what follows %q", where, rest[max(0, at-80):at])
 		}
 	}
+}
+
+func TestTableIsNoSecret(t *testing.T) {
+	t.Parallel()
+	url := postgres.Get(t).NewDatabase(t, `CREATE TABLE accounts (customer text PRIMARY KEY, balance bigint);
+		INSERT INTO accounts SELECT c, 0 FROM unnest('{ana,bob,cem}'::text[]) c`)
+	flags := []string{"--input", "orders=" + ordersFile(t), "--dependency", "DATABASE_URL=" + url, "--only", "DATABASE_URL/after/kill/1"}
+	_, r, _ := sweepWithReports(t, []string{"APP_SECRET=accounts"}, append(flags, service(t, "sql-balance", "no-inbox")...)...)
+	wantFinding(t, r, cell.WrongValue, "accounts.balance of")
 }
 
 // TestRepeatWithOrdinaryPassword has a password that is also the scheme, the user and a part of a path.
