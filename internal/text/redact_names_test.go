@@ -21,10 +21,10 @@ func TestRedactNames(t *testing.T) {
 	r := NewRedactor("order_events", "paid_orders", "billing", "order_events-Zx81").Names("order_events").With(found)
 	wantHidden(t, r, map[string]string{
 		"order_events-0, shop.paid_ord..., --env ROUTING_KEY=order_events": "",
-		"the table shop.paid_orders, the group billing-service":        "",
-		"using paid_orders, billing and order_events-Zx81":             "using ***, *** and ***",
-		"API_KEY=order_events --password order_events":                 "API_KEY=*** --password ***",
-		"amqp://app:order_events@mq reads order_events":                "amqp://app:***@mq reads order_events",
+		"the table shop.paid_orders, the group billing-service":            "",
+		"using paid_orders, billing and order_events-Zx81":                 "using ***, *** and ***",
+		"API_KEY=order_events --password order_events":                     "API_KEY=*** --password ***",
+		"amqp://app:order_events@mq reads order_events":                    "amqp://app:***@mq reads order_events",
 	})
 }
 

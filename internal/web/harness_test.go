@@ -87,7 +87,7 @@ func newHarnessWith(t testing.TB, o journal.Options) *harness {
 	h := &harness{t: t, broker: b, faults: fault.New(testSeed, b)}
 	h.journal = journal.New(h.faults, o)
 	h.server = New(Options{
-		Advertises: func(string) bool { return false },
+		Advertises: func(host string) bool { return host == "example.com" }, // that of httptest.NewRequest
 		Journal:    h.journal, Faults: h.faults, Cluster: &testCluster{Broker: b, down: map[int]bool{}}, Seed: testSeed, Version: "v1.2.3", KafkaAddrs: []string{"127.0.0.1:9092"},
 		OnReset: func() { h.faults.Reset(); h.journal.Reset() },
 		OnScenario: func(_ context.Context, _ ScenarioStep, text []byte) error {
