@@ -37,7 +37,7 @@ func TestDependencyRedisOriginal(t *testing.T) {
 	t.Parallel()
 	const sweep, useModule = "sweep --only offset_commit/after/kill/first ", "TINY.ONE"
 	const lacks = `, and \S+ lacks the module "tiny". Put a redis-server like yours into the PATH`
-	const commands = `test "$(redis-cli --no-auth-warning -p {REDIS_URL.port} -a "$PASSWORD" incr of-commands)" -gt 0 && test "$REDIS_URL" = {REDIS_URL}`
+	const commands = `test "$(redis-cli --no-auth-warning -p {REDIS_URL.port} -a "$PASSWORD" incr of-commands)" -gt 0 && test "$REDIS_URL" = {REDIS_URL} && echo one line`
 	for name, c := range map[string]struct {
 		flags, firstCommand, want string
 		commands                  []string // the flags that get a command which writes to Redis
