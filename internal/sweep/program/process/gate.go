@@ -5,10 +5,11 @@ import (
 	"net/netip"
 )
 
-// A Destination is what a process asks to connect to. One field is set.
+// A Destination is what a process asks to connect to, or to change. One field is set.
 type Destination struct {
 	Address    netip.AddrPort // of TCP
 	Socket     string         // the path of a unix socket
+	File       string         // one of the gate's files, which the process wants to open for writing, replace or remove
 	Unreadable string         // why the address is not known, as a clause
 }
 
@@ -16,5 +17,5 @@ func (d Destination) String() string {
 	if d.Address.IsValid() {
 		return d.Address.String()
 	}
-	return cmp.Or(d.Socket, "an unknown address")
+	return cmp.Or(d.Socket, d.File, "an unknown address")
 }

@@ -17,17 +17,19 @@ import (
 // from the thread that starts them. It is no sandbox: another thread of a program could change the address after the decision.
 type Gate struct {
 	tag      string
+	files    guardedFiles
 	allows   func(*Gate, Destination) bool
 	onThread chan func()
 	leaders  sync.Map // the pids of the programs
 	serving  sync.WaitGroup
 }
 
-// OpenGate returns a gate for Command.Gate. tag is Command.Tag. allows is called concurrently, for TCP and unix sockets.
-func OpenGate(tag string, allows func(*Gate, Destination) bool) (*Gate, error) {
-	g, opened := &Gate{tag: tag, allows: allows, onThread: make(chan func())}, make(chan error)
+// OpenGate returns a gate for Command.Gate. tag is Command.Tag. allows is called concurrently, for TCP and unix sockets,
+// and for each attempt to change one of the files. Only with files does the gate stop calls other than connect.
+func OpenGate(tag string, files []string, allows func(*Gate, Destination) bool) (*Gate, error) {
+	g, opened := &Gate{tag: tag, files: guardFiles(files), allows: allows, onThread: make(chan func())}, make(chan error)
 	goOnOwnThread(func() {
-		l, err := installFilter()
+		l, err := installFilter(len(files) > 0)
 		if err != nil {
 			opened <- err
 			return
@@ -79,17 +81,29 @@ func (g *Gate) serve(l listener, thread int) {
 		if err != nil {
 			return
 		}
-		if int(c.thread) == thread && c.descriptor() == endOfGate {
+		if int(c.thread) == thread && c.isConnect() && c.descriptor() == endOfGate {
 			l.respond(c, false)
 			return
 		}
 		deciding.Go(func() {
-			to, isChecked := c.destination()
+			to, isChecked := g.destinationOf(c)
 			if l.isWaiting(c) { // otherwise the process was killed, and could not be read
 				l.respond(c, !isChecked || g.allows(g, to))
 			}
 		})
 	}
+}
+
+// destinationOf returns what a call aims at. isChecked is false if the gate does not decide about that.
+func (g *Gate) destinationOf(c *stoppedCall) (to Destination, isChecked bool) {
+	if c.architecture != architecture {
+		return Destination{Unreadable: "the process is not built for " + runtime.GOARCH}, true
+	}
+	if c.isConnect() {
+		return c.server()
+	}
+	file := g.files.changedBy(c)
+	return Destination{File: file}, file != ""
 }
 
 func (g *Gate) call(f func() error) error {
@@ -110,7 +124,7 @@ func (g *Gate) start(cmd *exec.Cmd) error {
 	return err
 }
 
-// Close ends a gate that is not nil. A descendant that outlives it can no longer connect to anything.
+// Close ends a gate that is not nil. A descendant that outlives it can no longer connect to anything, nor write files if the gate had some.
 func (g *Gate) Close() {
 	if g != nil {
 		close(g.onThread)
@@ -124,7 +138,7 @@ func ProbeGate() error {
 		return errors.New("kernel.yama.ptrace_scope forbids reading an address from a child process")
 	}
 	const nowhere = "/dev/null/socket"
-	g, err := OpenGate("", func(_ *Gate, to Destination) bool { return to.Socket == nowhere })
+	g, err := OpenGate("", nil, func(_ *Gate, to Destination) bool { return to.Socket == nowhere })
 	if err != nil {
 		return err
 	}

@@ -14,7 +14,9 @@ type Gate struct{}
 func ProbeGate() error { return errors.New("it needs Linux") }
 
 // OpenGate fails.
-func OpenGate(string, func(*Gate, Destination) bool) (*Gate, error) { return nil, ProbeGate() }
+func OpenGate(string, []string, func(*Gate, Destination) bool) (*Gate, error) {
+	return nil, ProbeGate()
+}
 
 // Close does nothing.
 func (*Gate) Close() {}

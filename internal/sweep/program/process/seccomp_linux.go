@@ -24,21 +24,40 @@ var architecture = map[string]uint32{"amd64": unix.AUDIT_ARCH_X86_64, "arm64": u
 // A listener is the descriptor from which the stopped calls of a filter are read.
 type listener uintptr
 
-// installFilter stops each connect of this thread and of its later children. It stops all calls of another architecture, whose numbers differ.
-func installFilter() (listener, error) {
+// Parts of a filter.
+const (
+	load        = unix.BPF_LD | unix.BPF_W | unix.BPF_ABS
+	jumpIfEqual = unix.BPF_JMP | unix.BPF_JEQ
+	jumpIfAny   = unix.BPF_JMP | unix.BPF_JSET
+
+	numberAt, architectureAt, argumentsAt = 0, 4, 16 // in struct seccomp_data
+)
+
+var (
+	stopCall  = unix.SockFilter{Code: unix.BPF_RET, K: unix.SECCOMP_RET_USER_NOTIF}
+	allowCall = unix.SockFilter{Code: unix.BPF_RET, K: unix.SECCOMP_RET_ALLOW}
+)
+
+// newFilter stops each connect, and all calls of another architecture, whose numbers differ.
+func newFilter(guardsFiles bool) []unix.SockFilter {
+	filter := []unix.SockFilter{
+		{Code: load, K: architectureAt}, {Code: jumpIfEqual, K: architecture, Jt: 1}, stopCall,
+		{Code: load, K: numberAt}, {Code: jumpIfEqual, K: unix.SYS_CONNECT, Jf: 1}, stopCall,
+	}
+	if guardsFiles {
+		for _, call := range fileCalls {
+			filter = append(filter, call.filter()...)
+		}
+	}
+	return append(filter, allowCall)
+}
+
+// installFilter applies to this thread and to its later children.
+func installFilter(guardsFiles bool) (listener, error) {
 	if architecture == 0 {
 		return 0, errors.New("it needs amd64 or arm64")
 	}
-	const load, jumpIfEqual = unix.BPF_LD | unix.BPF_W | unix.BPF_ABS, unix.BPF_JMP | unix.BPF_JEQ
-	const numberAt, architectureAt = 0, 4 // in struct seccomp_data
-	filter := []unix.SockFilter{
-		{Code: load, K: architectureAt},
-		{Code: jumpIfEqual, K: architecture, Jf: 2},
-		{Code: load, K: numberAt},
-		{Code: jumpIfEqual, K: unix.SYS_CONNECT, Jf: 1},
-		{Code: unix.BPF_RET, K: unix.SECCOMP_RET_USER_NOTIF},
-		{Code: unix.BPF_RET, K: unix.SECCOMP_RET_ALLOW},
-	}
+	filter := newFilter(guardsFiles)
 	program := &unix.SockFprog{Len: uint16(len(filter)), Filter: &filter[0]}
 	_ = unix.Prctl(unix.PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) // without it, the next call fails
 	// Without SPEC_ALLOW, Linux before 5.16 slows a filtered program down.
@@ -58,11 +77,11 @@ func installFilter() (listener, error) {
 
 // A stoppedCall is struct seccomp_notif.
 type stoppedCall struct {
-	id              uint64
-	thread, _       uint32
-	_, architecture uint32
-	_               uint64
-	args            [6]uint64
+	id                   uint64
+	thread, _            uint32
+	number, architecture uint32
+	_                    uint64
+	args                 [6]uint64
 }
 
 func (l listener) ioctl(request uintptr, argument unsafe.Pointer) unix.Errno {
@@ -100,20 +119,32 @@ func (l listener) respond(c *stoppedCall, goesOn bool) {
 	if goesOn && send(response{id: c.id, flags: unix.SECCOMP_USER_NOTIF_FLAG_CONTINUE}) == 0 {
 		return
 	}
-	send(response{id: c.id, errno: -int32(unix.ECONNREFUSED)}) //nolint:errcheck // the process may be dead
+	refusal := unix.EACCES // SQLite then opens its file for reading only
+	if c.isConnect() {
+		refusal = unix.ECONNREFUSED
+	}
+	send(response{id: c.id, errno: -int32(refusal)}) //nolint:errcheck // the process may be dead
 }
 
 func (c *stoppedCall) descriptor() int { return int(int32(c.args[0])) }
 
-// destination reads the address from the memory of the process. isChecked is false for UDP, netlink and the like.
-func (c *stoppedCall) destination() (to Destination, isChecked bool) {
-	if c.architecture != architecture {
-		return Destination{Unreadable: "the process is not built for " + runtime.GOARCH}, true
+func (c *stoppedCall) isConnect() bool { return c.number == unix.SYS_CONNECT }
+
+// read fills b from the memory of the process.
+func (c *stoppedCall) read(address uint64, b []byte) error {
+	if len(b) == 0 {
+		return nil
 	}
+	local := []unix.Iovec{{Base: &b[0]}}
+	local[0].SetLen(len(b))
+	_, err := unix.ProcessVMReadv(int(c.thread), local, []unix.RemoteIovec{{Base: uintptr(address), Len: len(b)}}, 0)
+	return err
+}
+
+// server returns the address of a connect. isChecked is false for UDP, netlink and the like.
+func (c *stoppedCall) server() (to Destination, isChecked bool) {
 	var b [unix.SizeofSockaddrAny]byte
-	size, local := int(min(uint32(c.args[2]), unix.SizeofSockaddrUnix)), []unix.Iovec{{Base: &b[0]}}
-	local[0].SetLen(size)
-	if _, err := unix.ProcessVMReadv(int(c.thread), local, []unix.RemoteIovec{{Base: uintptr(c.args[1]), Len: size}}, 0); err != nil {
+	if err := c.read(c.args[1], b[:min(uint32(c.args[2]), unix.SizeofSockaddrUnix)]); err != nil {
 		return Destination{Unreadable: fmt.Sprintf("the memory of the process cannot be read (%v), as with a daemon or a process that is not dumpable", err)}, true
 	}
 	const pathAt, portAt, ip4At, ip6At = 2, 2, 4, 8 // in the structs sockaddr_*
