@@ -23,6 +23,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare/naming"
 	"github.com/fencepostmq/fencepost/internal/sweep/flagtable"
+	"github.com/fencepostmq/fencepost/internal/sweep/guard/confine"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 	"github.com/fencepostmq/fencepost/internal/sweep/play/stage"
@@ -98,9 +99,10 @@ type Program struct {
 
 	RequiredCopies []string // the names of those without whose copies the sweep stops; unlike Copies, they do not turn on the comparison of keys
 
-	Confine        bool     // refuse the program's connections to all servers but those of its run; needs Linux
-	MayConnect     []string // with Confine, also allow these: HOST:PORT, or the path of a unix socket
-	ConfineSockets bool     // with Confine, also refuse unknown unix sockets
+	// A program reaches only the servers of its run, which needs Linux. FENCEPOST_CONFINE=false turns that off for a machine.
+	MayConnect []string // also allow these: HOST:PORT, or the path of a unix socket
+	Unconfined bool     // let it reach any server, and change any file
+	Confine    bool     // confine it, even with FENCEPOST_CONFINE=false or Unconfined
 
 	MayChange []string // the topics, groups and transactional ids that the runs may change, although the cluster of Upstream had them before
 
@@ -186,6 +188,11 @@ func (p *Program) sweep(ctx context.Context, t TB, c *sweepConfig) (*result.Resu
 	if err != nil {
 		return nil, err
 	}
+	isOnHere, err := confine.IsOnHere()
+	if err != nil {
+		return nil, err
+	}
+	o.Confine = o.Confine && (isOnHere || p.Confine)
 	o.IsCrowded = new(process.Load).IsCrowded
 	o.Progress = func(step sweep.Progress) {
 		if step.Note != "" {
@@ -231,9 +238,8 @@ func (p *Program) values(c *sweepConfig) *flagtable.Values {
 		RequestsKeys: p.RequestsKeys, RequestsEnv: p.RequestsEnv, RequestsVars: pairs(p.RequestsVars),
 		Setup: p.Setup, Teardown: p.Teardown, Effects: p.Effects, Disturb: p.Disturb, Signal: p.Signal,
 		Dependencies: pairs(p.Dependencies), Calls: p.Calls, CallsKey: p.CallsKey, Responses: pairs(p.Responses), AllowForeignWrites: p.AllowForeignWrites, Copies: p.Copies, RequiredCopies: p.RequiredCopies,
-		Confine: p.Confine, MayConnect: p.MayConnect, ConfineSockets: p.ConfineSockets,
-		MayChange: slices.Concat(p.MayChange, c.MayChange),
-		Last:      p.Last, GivenUp: p.GivenUp, Promises: pairs(p.Expect), Wait: p.Wait, AbortTransactions: p.AbortTransactions,
+		Confine: p.Confine || !p.Unconfined, MayConnect: p.MayConnect, MayChange: slices.Concat(p.MayChange, c.MayChange),
+		Last: p.Last, GivenUp: p.GivenUp, Promises: pairs(p.Expect), Wait: p.Wait, AbortTransactions: p.AbortTransactions,
 	}
 	for i, name := range slices.Sorted(maps.Keys(p.Dependencies)) {
 		if p.Dependencies[name] == "" {

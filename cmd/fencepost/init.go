@@ -14,6 +14,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/scenario"
 	"github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare/phrase"
+	"github.com/fencepostmq/fencepost/internal/sweep/flagtable"
 	"github.com/fencepostmq/fencepost/internal/sweep/guard/confine"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
 	"github.com/fencepostmq/fencepost/internal/text"
@@ -33,13 +34,12 @@ compose file, and Spring's application.properties or application.yml. Then it st
 the program, without input and on copies of its databases, to learn its topics and
 addresses. The last line says whether a start with the new file has worked.
 
-On Linux it confines the program, which then reaches only those copies, the run's
-broker, and the servers that you allow with --may-connect. For other systems, see
-fencepost docs real-data.
+The program reaches only those copies, the run's broker, and the servers that you
+allow with --may-connect. See fencepost docs real-data.
 
 Exit codes:
   0  the file is written
-  2  it exists already, or a file with settings cannot be read`,
+  2  it exists already, a file with settings cannot be read, or the program cannot be confined`,
 		Example: `  fencepost init -- ./billing
   fencepost init --env-file .env.test -- python billing.py`,
 		Args: func(cmd *cobra.Command, args []string) error {
@@ -52,6 +52,9 @@ Exit codes:
 			ctx, stop := untilHangup(cmd.Context())
 			defer stop()
 			o.Command = args
+			if err := applyMachine(&o.Confines, cmd.Flags()); err != nil {
+				return err
+			}
 			cmd.Flags().Visit(func(flag *pflag.Flag) {
 				values := []string{flag.Value.String()}
 				if list, ok := flag.Value.(pflag.SliceValue); ok {
@@ -67,8 +70,8 @@ Exit codes:
 	cmd.Flags().StringVar(&o.EnvFile, "env-file", "", "give the program the variables of `FILE`, which win over those of .env")
 	cmd.Flags().StringArrayVar(&o.ComposeFiles, "compose-file", nil, "read the compose `FILE`, in place of the one that Compose finds; repeatable")
 	cmd.Flags().StringVar(&o.ComposeService, "compose-service", "", "give the program the variables of the service `NAME` in the compose file")
-	cmd.Flags().BoolVar(&o.Confines, "confine", true, "let the program reach only the servers of its run, where that is possible")
-	cmd.Flags().StringArrayVar(&o.MayConnect, "may-connect", nil, "let the confined program also reach `ADDRESS`: HOST:PORT, or the path of a unix socket; repeatable")
+	cmd.Flags().BoolVar(&o.Confines, "confine", true, flagtable.ConfineUsage)
+	cmd.Flags().StringArrayVar(&o.MayConnect, "may-connect", nil, flagtable.MayConnectUsage)
 	return cmd
 }
 
@@ -144,21 +147,14 @@ func describeProject(ctx context.Context, out *initOutput, o project.Options) (*
 	if err := confine.CheckAddresses(o.MayConnect); err != nil {
 		return nil, err
 	}
-	var whyNot error
 	if o.Confines {
-		whyNot = confine.Check(o.Command)
-	}
-	needsConsent := errors.Is(whyNot, confine.ErrSetuid)
-	if whyNot != nil && !needsConsent {
-		out.say("Confinement is not possible, because %v. So the program can reach any server whose address is in its code.", whyNot)
-		o.Confines, o.UsualBroker = false, usualBroker.String()
+		if err := confine.Check(o.Command); err != nil {
+			return nil, err
+		}
 	}
 	p, err := project.Read(ctx, o)
 	if err != nil {
 		return nil, err
-	}
-	if needsConsent {
-		p.Obstacles = append(p.Obstacles, fmt.Sprintf("%v. To let the program reach any server, remove %s and run init with --confine=false", whyNot, project.FileName))
 	}
 	out.say("Read %s.", text.JoinAnd(append([]string{"the environment"}, p.Files...)))
 	step := "Trying the program without input."
@@ -176,7 +172,9 @@ func checkScenario(ctx context.Context, out *initOutput, p *project.Project) err
 		heading, result = "The program was not started", "NOT READY: the program was not started."
 	}
 	if failures == nil {
-		failures, result = p.Check(startOnce(ctx, out, p.UndeclaredInputs(), func(f *sweepFlags) { f.scenario = project.FileName }))
+		failures, result = p.Check(startOnce(ctx, out, p.UndeclaredInputs(), func(f *sweepFlags) {
+			f.scenario, f.program.Confine = project.FileName, p.Program.Confine
+		}))
 	}
 	if ctx.Err() != nil {
 		return ctx.Err()

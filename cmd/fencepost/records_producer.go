@@ -2,14 +2,14 @@ package main
 
 import (
 	"context"
-	"fmt"
-	"net/netip"
+	"slices"
 	"time"
 
 	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency/originals"
 	"github.com/fencepostmq/fencepost/internal/sweep/guard/confine"
 	"github.com/fencepostmq/fencepost/internal/sweep/guard/otherserver"
+	"github.com/fencepostmq/fencepost/internal/sweep/guard/realdata"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/play/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/program/process"
@@ -19,24 +19,12 @@ import (
 
 // This file runs and confines the producer of fencepost records --save.
 
-// usualBroker is the address of Kafka that most programs have in their code.
-var usualBroker = netip.MustParseAddrPort("127.0.0.1:9092")
-
-// chooseConfinement turns confinement off where it is not possible. It returns an error if the producer could then reach a broker at the usual address.
-func (f *saveFlags) chooseConfinement(cmd *cobra.Command, producer []string, usual netip.AddrPort) error {
-	if !f.confines {
-		return nil
+// checkConfinement returns an error if the producer has to be confined, and cannot be.
+func (f *saveFlags) checkConfinement(cmd *cobra.Command, producer []string) error {
+	if err := applyMachine(&f.confines, cmd.Flags()); err != nil || !f.confines {
+		return err
 	}
-	reason := confine.Check(producer)
-	if reason == nil {
-		return nil
-	}
-	if _, isFree := otherserver.Probe(cmd.Context(), usual); !isFree {
-		return fmt.Errorf("the producer may write to your own Kafka at %s, and cannot be confined, because %w. Stop that broker, or add --confine=false", usual, reason)
-	}
-	f.confines = false
-	tell(cmd, "confinement is not possible, because %v. So the producer can reach any server whose address is in its code", reason)
-	return nil
+	return confine.Check(producer)
 }
 
 // flushGrace is how long a producer may take to send its last records after SIGTERM.
@@ -52,14 +40,16 @@ func (f *saveFlags) runProducer(cmd *cobra.Command, b *fencepost.Broker, topic s
 	command := stage.CommandFor(b, spec.NewRunName(), producer, f.env)
 	command.Stdout, command.Stderr = cmd.OutOrStdout(), cmd.ErrOrStderr()
 	var refused <-chan process.Destination
+	files := originals.FindSQLite("", slices.Concat(realdata.NewIndex(realdata.Program{Env: f.env}).Paths(), producer)...)
 	if f.confines {
-		if command.Gate, refused, err = confine.Guard(command.Tag, b.Addrs(), f.mayConnect); err != nil {
+		if command.Gate, refused, err = confine.Guard(command.Tag, b.Addrs(), f.mayConnect, files); err != nil {
 			return err
 		}
 		defer command.Gate.Close()
+	} else {
+		watch := originals.Begin(ctx, func(warning string) { tell(cmd, "WARNING: %s", warning) }, originals.SQLiteFiles(files))
+		defer watch.End()
 	}
-	files := originals.Begin(ctx, func(warning string) { tell(cmd, "WARNING: %s", warning) }, originals.SQLiteFiles("."))
-	defer files.End()
 	group, err := command.Start()
 	if err != nil {
 		return err
@@ -72,11 +62,13 @@ func (f *saveFlags) runProducer(cmd *cobra.Command, b *fencepost.Broker, topic s
 	group.Terminate(grace)
 	process.EndTagged(grace, command.Tag)
 	for len(refused) > 0 {
-		to := <-refused
-		tell(cmd, "%s", explainRefusal(to, seemsBroker(to)))
+		f.explain(cmd, <-refused)
 	}
 	if code != 0 {
 		tell(cmd, "the producer has exited with code %d", code)
+	}
+	if code != 0 && f.mayLackDownload {
+		tell(cmd, "%s", confine.BuildFirst)
 	}
 	return nil
 }
@@ -97,14 +89,21 @@ func (f *saveFlags) awaitEnd(ctx context.Context, cmd *cobra.Command, b *fencepo
 		case <-producer.Exited():
 			return
 		case to := <-refused:
-			isBroker := seemsBroker(to)
-			tell(cmd, "%s", explainRefusal(to, isBroker))
+			isBroker := f.explain(cmd, to)
 			// A client tries its broker forever. With --listen, the address may be only one of a list.
 			if isBroker && f.listen == "" {
 				return
 			}
 		}
 	}
+}
+
+// explain prints a refusal, and reports whether the producer has probably asked for Kafka.
+func (f *saveFlags) explain(cmd *cobra.Command, to process.Destination) (isBroker bool) {
+	isBroker = seemsBroker(to)
+	f.mayLackDownload = f.mayLackDownload || to.Address.IsValid() && !isBroker
+	tell(cmd, "%s", explainRefusal(to, isBroker))
+	return isBroker
 }
 
 func seemsBroker(to process.Destination) bool {
@@ -116,6 +115,9 @@ func seemsBroker(to process.Destination) bool {
 }
 
 func explainRefusal(to process.Destination, isBroker bool) string {
+	if to.File != "" {
+		return to.File + " is read-only for the producer, so that it keeps its content; if the producer writes there, give it the path of a copy outside this folder"
+	}
 	refusal := "refused a connection to " + to.String()
 	if to.Unreadable != "" {
 		return refusal + ", because " + to.Unreadable + "; to run such a program, add --confine=false"

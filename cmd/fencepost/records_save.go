@@ -13,6 +13,7 @@ import (
 	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/recordfile"
 	"github.com/fencepostmq/fencepost/internal/server"
+	"github.com/fencepostmq/fencepost/internal/sweep/flagtable"
 	"github.com/fencepostmq/fencepost/internal/sweep/guard/confine"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/play/stage"
@@ -28,6 +29,8 @@ type saveFlags struct {
 	env        []string
 	confines   bool
 	mayConnect []string
+
+	mayLackDownload bool // see confine.Refusal.MayBeDownload
 }
 
 func (f *saveFlags) register(cmd *cobra.Command) {
@@ -36,8 +39,8 @@ func (f *saveFlags) register(cmd *cobra.Command) {
 	flags.IntVar(&f.max, "max", 50, "stop the producer when it has sent `N` records, and save only those")
 	flags.StringVar(&f.listen, "listen", "", "start the broker at `HOST:PORT`, for a producer with that address in its code")
 	flags.StringArrayVar(&f.env, "env", nil, "give the producer `NAME=VALUE`, such as 'BROKERS={brokers}'; repeatable")
-	flags.BoolVar(&f.confines, "confine", true, "let the program reach only the servers of its run, where that is possible")
-	flags.StringArrayVar(&f.mayConnect, "may-connect", nil, "let the confined program also reach `ADDRESS`: HOST:PORT, or the path of a unix socket; repeatable")
+	flags.BoolVar(&f.confines, "confine", true, flagtable.ConfineUsage)
+	flags.StringArrayVar(&f.mayConnect, "may-connect", nil, flagtable.MayConnectUsage)
 }
 
 const saveExample = "fencepost records orders --save orders.jsonl -- ./producer"
@@ -72,7 +75,7 @@ func (f *saveFlags) save(cmd *cobra.Command, topic string, producer []string) er
 	if err := os.Remove(f.file); err != nil {
 		return err
 	}
-	if err := f.chooseConfinement(cmd, producer, usualBroker); err != nil {
+	if err := f.checkConfinement(cmd, producer); err != nil {
 		return err
 	}
 	// One partition keeps the order of all records. Some clients, such as franz-go, do not ask for a missing topic to be created.
@@ -148,7 +151,7 @@ const maxOtherTopics = 10
 func whyNoRecords(b *usedBroker, topic string) string {
 	if !b.connected() {
 		return "the producer never connected to the broker. If it reads another variable than KAFKA_BOOTSTRAP_SERVERS, add --env 'NAME={brokers}'. " +
-			"If the address is in its code, add that, as in --listen " + usualBroker.String()
+			"If the address is in its code, add that, as in --listen 127.0.0.1:9092"
 	}
 	var others []string
 	for _, name := range server.Of(b).Topics() {

@@ -6,7 +6,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"net/netip"
 	"os"
 	"path/filepath"
 	"strings"
@@ -16,7 +15,6 @@ import (
 	"github.com/fencepostmq/fencepost/internal/recordfile"
 	"github.com/fencepostmq/fencepost/internal/sweep/program/process"
 	"github.com/fencepostmq/fencepost/internal/testkit/servertest"
-	"github.com/spf13/cobra"
 )
 
 // saveRecords runs fencepost records --save. It returns the records of the file, or "no file", and what the command has printed.
@@ -88,11 +86,9 @@ func (f onOutput) Write(p []byte) (int, error) {
 func TestSaveRecordsConfined(t *testing.T) {
 	own := fencepost.RunT(t)
 	t.Run("where that is not possible", func(t *testing.T) {
-		cmd := &cobra.Command{}
-		cmd.SetContext(t.Context())
-		err := (&saveFlags{confines: true}).chooseConfinement(cmd, []string{"docker", "run"}, netip.MustParseAddrPort(own.Addr()))
-		if err == nil || !strings.Contains(err.Error(), "your own Kafka at "+own.Addr()) {
-			t.Errorf("got %v", err)
+		code, _, stderr := runCommand(t, "records", "out", "--save", filepath.Join(t.TempDir(), "out.jsonl"), "--confine", "--", "docker", "run")
+		if code != exitError || !strings.Contains(stderr, "add --confine=false") {
+			t.Errorf("exit code %d: %s", code, stderr)
 		}
 	})
 	if err := process.ProbeGate(); err != nil {

@@ -21,6 +21,10 @@ import (
 // runProgram runs a program against the broker. Standard output is left to the program.
 func (s session) runProgram(cmd *cobra.Command, args []string) error {
 	p := &s.flags.program
+	p.Confine = p.Confine && (p.RepeatsWork() || cmd.Flags().Changed("confine"))
+	if err := applyMachine(&p.Confine, cmd.Flags()); err != nil {
+		return err
+	}
 	o := s.flags.addTo(p.Options)
 	for _, warning := range o.IdleInSingleRun() {
 		(&progress{w: s.err}).show(sweep.Progress{Note: warning})
@@ -51,7 +55,7 @@ func (s session) runProgram(cmd *cobra.Command, args []string) error {
 
 // needsSupervisor reports whether a program has a flag that a plain run would ignore.
 func needsSupervisor(p *sweep.Options) bool {
-	if p.Managed() {
+	if p.Managed() || p.Confine {
 		return true
 	}
 	if p.Timeout > 0 || p.Wait != 0 {

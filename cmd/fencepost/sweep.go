@@ -57,7 +57,7 @@ with fencepost docs quickstart.
 Exit codes:
   0  no cell breaks
   1  a cell breaks or could not run, a note is forbidden, or the sweep was interrupted
-  2  invalid flags; or the program fails without faults, survives a kill as in a container, is seen to write to your original database, or is refused that database or another broker`,
+  2  invalid flags; or the program cannot be confined, fails without faults, survives a kill as in a container, is seen to write to your original database, or is refused that database or another broker`,
 		Example: `  fencepost sweep --input orders=orders.jsonl \
     --dependency DATABASE_URL=postgres://localhost/billing -- ./billing
   fencepost sweep --requests orders.http \
@@ -223,7 +223,9 @@ func (f *sweepFlags) sweep(cmd *cobra.Command, args []string) error {
 	if err := f.check(cmd.Flags().Changed); err != nil {
 		return err
 	}
-	f.warnOfIgnoredConfinement(cmd)
+	if err := applyMachine(&f.program.Confine, cmd.Flags()); err != nil {
+		return err
+	}
 	o, err := f.sweepOptions(cmd.Flags().Changed)
 	if err != nil {
 		return err
@@ -235,9 +237,6 @@ func (f *sweepFlags) sweep(cmd *cobra.Command, args []string) error {
 		p.show(sweep.Progress{Note: warning})
 	}
 	o.Progress, o.IsCrowded = p.show, new(process.Load).IsCrowded
-	if isTerminal(p.w) {
-		o.Hold = sweep.DefaultHold
-	}
 	ctx, stop := untilHangup(cmd.Context())
 	defer stop()
 	if f.exitOnEOF {

@@ -52,7 +52,7 @@ var flagUses = map[string]string{
 	"signal": "++++++", "instances=2": "ww+xxx", "listen": "++++++", "scenario": "++++++", "exit-on-eof": "++++xx",
 
 	"dependency=API=stub": ">+++++", "calls=POST /charges": "x+++w+", "calls-key=Key": "x+++w+", "effects=echo done": ">+++w+",
-	"copy": "x+++++", "require-copy": "x+++++", "allow-foreign-writes": "w+++++", "confine": "++++xx", "confine-sockets": "++++xx", "may-connect": "++++xx", "may-change=out": "++++++",
+	"copy": "x+++++", "require-copy": "x+++++", "allow-foreign-writes": "w+++++", "confine": "++++++", "may-connect": "++++++", "may-change=out": "++++++",
 
 	"list": "++++xx", "only=*": "++++xx", "repeat=2": "++++xx", "max-kinds=5": "ww++xx", "disturb=true": "xw+xxx", "response=API=DIR/in.jsonl": "xw++xx", "delay=1s": "++wwxx", "outage=1s": "++wwxx",
 
@@ -71,7 +71,7 @@ var flagUses = map[string]string{
 }
 
 // notInRuns are the switches that the runs leave out, because they need more than the test programs have.
-var notInRuns = []string{"exit-on-eof", "registry", "confine", "confine-sockets"}
+var notInRuns = []string{"exit-on-eof", "registry", "confine"}
 
 // A flagUse is a row of flagUses.
 type flagUse struct {

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/sweep/model/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
 	"github.com/fencepostmq/fencepost/internal/text"
 	"github.com/spf13/pflag"
@@ -20,11 +21,13 @@ var notRepeated = []string{"only", "allow", "shard", "output", "report", "progre
 func (f *sweepFlags) repeatCommand(flags *pflag.FlagSet, args []string, r *result.Result, finding *result.Finding) []string {
 	c := r.Cell(finding)
 	isCompared := len(r.Compared) > 0 && (f.program.Managed() || c.Problems[0].Verdict == "")
-	needsSweep := f.program.Requests != "" || len(f.program.Processes) > 0 || f.program.Confine || f.program.Outage > 0 // a single run lacks these flags
-	if isCompared || needsSweep || f.hasSection || r.Attached {
+	needsSweep := f.program.Requests != "" || len(f.program.Processes) > 0 || f.program.Outage > 0 // a single run lacks these flags
+	// A single run is not confined, so it would reach what the sweep has refused.
+	wasRefused := slices.ContainsFunc(r.Notes, func(n note.Note) bool { return n.Name == note.Refused })
+	if isCompared || needsSweep || wasRefused || f.hasSection || r.Attached {
 		return sweepWords(slices.Concat(repeatFlags(r.RepeatOf(finding)), givenFlags(flags, notRepeated...)), args)
 	}
-	words := append([]string{"fencepost", "--seed", fmt.Sprint(r.Seed)}, givenFlags(flags, slices.Concat(notRepeated, []string{"seed", "records", "parallel", "delay", "instances", "repeat", "plain-starts", "max-kinds", "confine", "confine-sockets", "may-connect"})...)...)
+	words := append([]string{"fencepost", "--seed", fmt.Sprint(r.Seed)}, givenFlags(flags, slices.Concat(notRepeated, []string{"seed", "records", "parallel", "delay", "instances", "repeat", "plain-starts", "max-kinds", "confine", "may-connect"})...)...)
 	for _, topic := range slices.Sorted(maps.Keys(r.Workload.Records)) {
 		if !strings.Contains(topic, r.RunName) { // else the topic has another name in each run
 			words = append(words, "--records", fmt.Sprintf("%s=%d", topic, r.Workload.Records[topic]))

@@ -5,10 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/fencepostmq/fencepost/internal/project"
 	"github.com/fencepostmq/fencepost/internal/scenario"
 	"github.com/fencepostmq/fencepost/internal/sweep/program/process"
-	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 )
 
@@ -44,16 +42,6 @@ func (f *sweepFlags) applyScenario(flags *pflag.FlagSet) error {
 		return errMissingProgram
 	}
 	return nil
-}
-
-// warnOfIgnoredConfinement tells a user who may rely on the file of init that a sweep with its own program does not read it.
-func (f *sweepFlags) warnOfIgnoredConfinement(cmd *cobra.Command) {
-	if f.scenario != "" || cmd.Flags().Changed("confine") {
-		return
-	}
-	if file, err := scenario.Read(project.FileName); err == nil && slices.Contains(file.Sweep.Texts("confine"), "true") {
-		tell(cmd, "the program is not confined: a sweep with a program on its command line ignores %s, which has confine: true. Add --scenario %[1]s, or --confine", project.FileName)
-	}
 }
 
 func (f *sweepFlags) hasProgram() bool { return len(f.program.Command)+len(f.program.Processes) > 0 }

@@ -8,6 +8,8 @@ import (
 	"net/http"
 	"net/url"
 	"os"
+	"os/exec"
+	"path"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -25,7 +27,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
-const refused = "the sweep has refused a connection to "
+const refused = "refused a connection to "
 
 // confinedFolder has the command, the service and its input, where any user can use them.
 func confinedFolder(t *testing.T) string {
@@ -50,7 +52,7 @@ func confinedFolder(t *testing.T) string {
 func sweepScript(t *testing.T, script string, flags ...string) (r result.Result, code int) {
 	t.Helper()
 	dir := confinedFolder(t)
-	command := slices.Concat([]string{"env", "-i", "-C", dir, "PATH=" + os.Getenv("PATH"), "./fencepost", "sweep", "--confine", "--report", "r.json",
+	command := slices.Concat([]string{"env", "-i", "-C", dir, "PATH=" + os.Getenv("PATH"), "./fencepost", "sweep", "--report", "r.json",
 		"--input", "orders=orders.jsonl", "--only", "offset_commit/before/kill/first"}, flags, []string{"--", "bash", "-c", script})
 	if os.Getuid() == 0 {
 		command = append([]string{"setpriv", "--reuid=nobody", "--regid=65534", "--clear-groups"}, command...)
@@ -177,45 +179,197 @@ func TestConfineOtherServers(t *testing.T) {
 	})
 	t.Run("those of the run", func(t *testing.T) {
 		t.Parallel()
-		_, call, _ := startStub(t)
 		ofSetup, own := servertest.FreePort(t), servertest.FreePort(t)
 		await := func(port string) string { return "until redis-cli -p " + port + " ping; do :; done; " }
-		setup := call + " || exit 1; redis-server --bind 127.0.0.1 --save '' --port " + ofSetup + " & " + await(ofSetup)
+		setup := "redis-server --bind 127.0.0.1 --save '' --port " + ofSetup + " & " + await(ofSetup)
 		for script, flags := range map[string][]string{
 			await(ofSetup) + `u=${SCHEMA_REGISTRY_URL##*:}; : </dev/tcp/127.0.0.1/$u; : >/dev/udp/127.0.0.1/` + own:                                      {"--setup", text.ShellLine("bash", "-c", setup), "--registry"},
 			"redis-cli -p " + own + " ping; redis-server --bind 127.0.0.1 --save '' --port " + own + " & " + await(own) + "redis-cli -p {port:web} ping": nil,
 		} {
 			r, code := sweepScript(t, script+thenServe, append(flags, "--parallel", "1", "--list")...)
-			if code != 0 || strings.Contains(fmt.Sprint(r.Notes), refused) || strings.Contains(fmt.Sprint(r.Notes), "outlives") {
+			if code != 0 || strings.Contains(fmt.Sprint(r.Notes), refused) {
 				t.Errorf("exit code %d, the error %q, and the notes %v", code, r.Error, r.Notes)
 			}
 		}
 	})
 }
 
-// One sweep reaches real data in three ways that --confine allows.
-func TestConfineWarnings(t *testing.T) {
+func TestConfineCommands(t *testing.T) {
 	t.Parallel()
-	dir, port := confinedFolder(t), servertest.FreePort(t)
-	original := newBilling(t, postgres.Get(t))
-	// The server stands for a service manager: it opens a port when --setup asks for that.
-	manager := filepath.Join(dir, "manager.sock")
-	servertest.Redis(t, "--unixsocket", manager)
-	l, err := net.Listen("unix", filepath.Join(dir, "relay"))
-	if err != nil {
-		t.Fatal(err)
+	pg, my := postgres.Get(t), servertest.StartMySQL(t)
+	const serve = "exec ./service sql-inbox {dir}"
+	for _, flag := range []string{"--setup", "--effects", "--teardown"} {
+		t.Run(flag+" with the real URL", func(t *testing.T) {
+			t.Parallel()
+			original := newBilling(t, pg)
+			servertest.MustQuery(t, original, "insert into inbox values ('mine')")
+			r, code := sweepScript(t, serve, "--dependency", "DATABASE_URL="+original, flag, text.ShellLine("psql", original, "-c", "truncate inbox"))
+			wantMatches(t, r.Error, refused+`\S+`+pg.Port+", the original of --dependency DATABASE_URL. Let the command of --setup")
+			if rows := servertest.MustQuery(t, original, "select * from inbox"); code != 2 || !slices.Equal(rows, []string{"mine"}) {
+				t.Errorf("exit code %d, and the rows %q", code, rows)
+			}
+		})
 	}
-	defer l.Close()
-	go http.Serve(l, http.NotFoundHandler()) //nolint:errcheck // it ends with the test
-	setup := text.ShellLine("redis-cli", "-s", manager, "-a", servertest.Password, "config", "set", "port", port) +
-		" && " + text.ShellLine("psql", original, "-c", "alter table inbox add column if not exists extra int")
-	output, code := inProject(t, dir, "sweep", "--confine", "--input", "orders=orders.jsonl", "--only", "offset_commit/before/kill/first",
-		"--dependency", "DATABASE_URL="+original, "--setup", setup, "--forbid", "real-data", "--forbid", "original-changed",
-		"--", "sh", "-c", "redis-cli -s relay ping; redis-cli -s missing ping; redis-cli -p "+port+" ping; exec ./service sql-inbox {dir}")
-	wantMatches(t, output, `forbidden +the original of DATABASE_URL has changed: table "inbox"`,
-		`unix socket \S+/relay, .*to fail for this: --forbid unix-socket`, port+`, which --setup .*to fail for this: --forbid setup-server`)
-	if code != 1 || strings.Contains(output, "/missing") || strings.Contains(output, "because of --forbid real-data") {
-		t.Errorf("exit code %d:\n%s", code, output)
+	mariadb := "mariadb -h {DATABASE_URL.host} -P {DATABASE_URL.port} -u " + servertest.Admin + " -p" + servertest.Password + " -N {DATABASE_URL.database} -e "
+	for name, c := range map[string]struct{ original, client string }{
+		"PostgreSQL": {newBilling(t, pg), "psql {DATABASE_URL} -Atc "},
+		"MySQL":      {my.URL(servertest.Admin, path.Base(newBilling(t, my))), mariadb},
+	} {
+		t.Run("a copy of "+name, func(t *testing.T) {
+			t.Parallel()
+			r, code := sweepScript(t, serve, "--dependency", "DATABASE_URL="+c.original, "--setup", c.client+"'create table of_setup (n int)'",
+				"--effects", c.client+"'select order_id from inbox'", "--teardown", c.client+"'drop table of_setup'")
+			if wantRows(t, c.original, "0"); code != 0 || len(r.Notes) > 0 || !strings.Contains(fmt.Sprint(r.Compared), "effects") {
+				t.Errorf("exit code %d, the error %q, the notes %v, and the outputs %v", code, r.Error, r.Notes, r.Compared)
+			}
+		})
+	}
+	t.Run("a server without a copy", func(t *testing.T) {
+		t.Parallel()
+		address, call, calls := startStub(t)
+		dependency := []string{"--dependency", "API=" + address, "--list"}
+		if r, code := sweepScript(t, "exec ./service relay {dir}", append(dependency, "--setup", text.ShellLine("bash", "-c", call))...); code != 0 || calls.Load() == 0 {
+			t.Errorf("exit code %d after %d calls: %s", code, calls.Load(), r.Error)
+		}
+		wantRefusal(t, address+", the server of --dependency API, past its proxy", call+"; exec ./service relay {dir}", dependency...)
+	})
+}
+
+func TestConfineUnixSocket(t *testing.T) {
+	tier.Need(t, tier.EndToEnd)
+	t.Parallel()
+	dir := confinedFolder(t) // the path of a socket has to be short
+	socket := filepath.Join(dir, "relay")
+	original := servertest.Redis(t, "--unixsocket", socket)
+	sweep := func(flags ...string) string {
+		script := "redis-cli -s relay -a '" + servertest.Password + "' incr starts; redis-cli -s missing ping; exec ./service relay {dir}"
+		output, _ := inProject(t, dir, slices.Concat([]string{"sweep", "--list", "--input", "orders=orders.jsonl"}, flags, []string{"--", "sh", "-c", script})...)
+		return output
+	}
+	output := sweep()
+	wantMatches(t, output, refused+socket+", .*--may-connect "+socket)
+	if wantChanged(t, original, false); strings.Contains(output, "/missing") {
+		t.Errorf("a socket that does not exist is named:\n%s", output)
+	}
+	sweep("--may-connect", socket)
+	wantChanged(t, original, true)
+}
+
+func TestConfineSQLite(t *testing.T) {
+	tier.Need(t, tier.EndToEnd)
+	t.Parallel()
+	const serve, write = "exec ./service relay {dir}", `sqlite3 "$DB" "update prices set cents = 0"`
+	sweep := []string{"sweep", "--list", "--input", "orders=orders.jsonl"}
+	for name, c := range map[string]struct {
+		command []string
+		script  string
+		code    int
+		want    string
+	}{
+		"a reader":              {sweep, `[ "$(sqlite3 "$DB" "select cents from prices")" = 437 ] && ` + serve, 0, "app.db is read-only"},
+		"a writer":              {sweep, write + " && " + serve, 2, `tried to write to SQLite.*app.db is read-only.*--setup 'cp \S*app.db\* \{dir\}'`},
+		"a writer that goes on": {sweep, write + "; " + serve, 2, "tried to write to SQLite"},
+		"a removal":             {sweep, `rm "$DB" && ` + serve, 2, "app.db is read-only"},
+		"--setup":               {append(sweep[:4:4], "--setup", write), serve, 2, "app.db is read-only"},
+		"the advised flags":     {append(sweep[:4:4], "--setup", `cp "$DB"* {dir}`), "DB={dir}/app.db; " + write + " && " + serve, 0, ""},
+		"a single run":          {[]string{"--input", "orders=orders.jsonl"}, write + " && " + serve, 8, "app.db is read-only"},
+		"init":                  {[]string{"init"}, `sqlite3 app.d? "delete from prices"`, 0, "app.db is read-only"},
+		"records":               {[]string{"records", "orders", "--save", "new.jsonl"}, write, 2, "app.db is read-only"},
+	} {
+		for _, where := range []string{"in the folder", "with a log", "elsewhere"} {
+			if where == "elsewhere" && name == "init" {
+				continue // a variable with such a file keeps it from starting the program
+			}
+			t.Run(name+"/"+where, func(t *testing.T) {
+				t.Parallel()
+				dir := confinedFolder(t)
+				file := filepath.Join(dir, "app.db")
+				if where == "elsewhere" {
+					file = filepath.Join(t.TempDir(), "app.db")
+				}
+				query := func(statements ...string) string {
+					output, err := exec.Command("sqlite3", append([]string{file}, statements...)...).CombinedOutput()
+					if err != nil {
+						t.Fatalf("%v: %s", err, output)
+					}
+					return strings.TrimSpace(string(output))
+				}
+				const create = "create table prices (cents); insert into prices values (437)"
+				if where == "with a log" {
+					query(".dbconfig no_ckpt_on_close on", "pragma journal_mode = wal", create)
+				} else {
+					query(create)
+				}
+				command := slices.Concat([]string{"env", "-C", dir, "./fencepost"}, c.command, []string{"--", "sh", "-c", c.script})
+				if name != "init" {
+					command = slices.Insert(command, 3, "DB="+file)
+				}
+				code, stdout, stderr := runToEnd(t, command...)
+				wantMatches(t, stdout+stderr, c.want)
+				if got := query("select cents from prices"); code != c.code || got != "437" {
+					t.Errorf("exit code %d, and the rows %q:\n%s%s", code, got, stderr, stdout)
+				}
+			})
+		}
+	}
+}
+
+// Each command calls a server that the user has not named, and then fails as a build without its modules does.
+func TestConfineByDefault(t *testing.T) {
+	tier.Need(t, tier.EndToEnd)
+	t.Parallel()
+	const off, input = "FENCEPOST_CONFINE=false ", " --input orders=orders.jsonl"
+	for line, isConfined := range map[string]bool{
+		"./fencepost sweep": true, "./fencepost init": true, "./fencepost records orders --save new.jsonl": true,
+		"./fencepost" + input: true, "./fencepost --dependency API=stub": true, "./fencepost --confine": true,
+		off + "./fencepost sweep --confine": true,
+
+		"./fencepost": false, "./fencepost --env A=1": false, "./fencepost --confine=false" + input: false, "./fencepost sweep --confine=false": false,
+		"./fencepost sweep --scenario off.yaml": false, off + "./fencepost sweep --scenario on.yaml": false,
+		off + "./fencepost sweep": false, off + "./fencepost init": false, off + "./fencepost records orders --save new.jsonl": false, off + "./fencepost" + input: false,
+	} {
+		t.Run(line, func(t *testing.T) {
+			t.Parallel()
+			dir := confinedFolder(t)
+			address, call, calls := startStub(t)
+			for name, content := range map[string]string{"on.yaml": "sweep: {confine: true}", "off.yaml": "sweep: {confine: false}", "start": call + "; exit 1"} {
+				if err := os.WriteFile(filepath.Join(dir, name), []byte(content), 0o600); err != nil {
+					t.Fatal(err)
+				}
+			}
+			_, stdout, stderr := runToEnd(t, slices.Concat([]string{"env", "-C", dir}, strings.Fields(line), []string{"--", "bash", "start"})...)
+			if (calls.Load() == 0) != isConfined {
+				t.Errorf("%d calls:\n%s%s", calls.Load(), stderr, stdout)
+			}
+			if isConfined {
+				wantMatches(t, stdout+stderr, refused+address+".*--may-connect "+address, "builds the program or downloads")
+			}
+		})
+	}
+}
+
+func TestConfineInGo(t *testing.T) {
+	tier.Need(t, tier.EndToEnd)
+	for name, c := range map[string]struct {
+		program    fencepost.Program
+		variable   string
+		isConfined bool
+	}{
+		"by default":   {isConfined: true},
+		"Unconfined":   {program: fencepost.Program{Unconfined: true}},
+		"the variable": {variable: "false"},
+		"Confine":      {program: fencepost.Program{Confine: true}, variable: "false", isConfined: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Setenv("FENCEPOST_CONFINE", c.variable)
+			_, call, calls := startStub(t)
+			c.program.Command = []string{"bash", "-c", call + "; echo order | " + commandtest.Kcat(t) + " -P -t orders -b $KAFKA_BOOTSTRAP_SERVERS"}
+			c.program.List = true
+			fencepost.SweepCommand(t, c.program)
+			if (calls.Load() == 0) != c.isConfined {
+				t.Errorf("%d calls", calls.Load())
+			}
+		})
 	}
 }
 
@@ -227,7 +381,7 @@ func TestConfineInit(t *testing.T) {
 		address, call, _ := startStub(t)
 		dir := projectWith(t, "PAY=http://"+address+"\nREPORTS=postgres://app:s3cret@db.invalid/billing\nMONGO_HOST=localhost")
 		output, _ := inProject(t, dir, "init", "--may-connect", address, "--", "bash", "-c", call+" && exec "+program+" relay {dir}")
-		wantMatches(t, output, `\n +confine: true `, `may-connect:\n +- `+address, `# +- REPORTS=`, `cannot reach these servers.*\n.*db.invalid.*\n.*MongoDB`, "the program reads this topic")
+		wantMatches(t, output, `may-connect:\n +- `+address, `# +- REPORTS=`, `cannot reach these servers.*\n.*db.invalid.*\n.*MongoDB`, "the program reads this topic")
 		if err := os.Rename(ordersFile(t), filepath.Join(dir, "orders.jsonl")); err != nil {
 			t.Fatal(err)
 		}
@@ -263,7 +417,7 @@ func TestConfineInit(t *testing.T) {
 		defer l.Close()
 		go http.Serve(l, http.NotFoundHandler()) //nolint:errcheck // it ends with the test
 		output, _ := inProject(t, dir, "init", "--", "sh", "-c", "redis-cli -s log.sock ping; redis-cli -s cache.sock -a '"+servertest.Password+"' incr starts")
-		wantMatches(t, output, refused+`/\S+/cache.sock, probably Redis`, refused+`/\S+/log.sock, .*--may-connect /`, `\n +confine-sockets: true `)
+		wantMatches(t, output, refused+`/\S+/cache.sock, probably Redis`, refused+`/\S+/log.sock, .*--may-connect /`)
 		if strings.Contains(output, "Protocol error") {
 			t.Errorf("the program has reached the HTTP server:\n%s", output)
 		}
@@ -278,8 +432,6 @@ func TestConfineInit(t *testing.T) {
 		if calls.Load() != 0 {
 			t.Errorf("the server got %d calls", calls.Load())
 		}
-		output, _ = inProject(t, dir, "sweep", "--", "false")
-		wantMatches(t, output, "ignores fencepost.yaml, which has confine: true")
 	})
 	t.Run("setuid", func(t *testing.T) {
 		t.Parallel()
@@ -292,6 +444,9 @@ func TestConfineInit(t *testing.T) {
 			output, _ := inProject(t, dir, append(strings.Fields(command), "--", "sh", "-c", "true && "+sudo)...)
 			if _, err := os.Stat(filepath.Join(dir, "started")); (err == nil) != starts || !starts && !strings.Contains(output, "--confine=false") {
 				t.Errorf("%s: got %v:\n%s", command, err, output)
+			}
+			if starts {
+				wantMatches(t, output, `\n +confine: false .*setuid`)
 			}
 		}
 	})
@@ -306,10 +461,23 @@ func TestConfineInit(t *testing.T) {
 func TestConfineIsNotPossible(t *testing.T) {
 	tier.Need(t, tier.EndToEnd)
 	t.Parallel()
-	dir := projectWith(t, "DB=postgres://db.invalid/billing")
-	inProject(t, dir, "sweep", "--confine", "--", "sh", "-c", `"$0" sweep --confine -- touch started >said 2>&1; echo "code $?" >>said; "$0" init -- touch started >>said`, commandtest.Path(t))
-	wantMatches(t, readFile(t, filepath.Join(dir, "said")), `(?s)seccomp listener already.*--confine=false.*code 2.*Confinement is not possible.*was not started`)
-	if _, err := os.Stat(filepath.Join(dir, "started")); err == nil || strings.Contains(readFile(t, filepath.Join(dir, "fencepost.yaml")), "confine") {
-		t.Error("the program was started, or the file has confine")
+	for _, command := range []string{"sweep", "init", "records orders --save new.jsonl", "--dependency API=stub"} {
+		dir := projectWith(t, "")
+		inProject(t, dir, "--confine", "--", "sh", "-c", `"$0" `+command+` -- touch started >said 2>&1; echo "code $?" >>said`, commandtest.Path(t))
+		wantMatches(t, readFile(t, filepath.Join(dir, "said")), `seccomp listener already.*--confine=false.*FENCEPOST_CONFINE=false.*\n(?s:.*)code 2`)
+		if _, err := os.Stat(filepath.Join(dir, "started")); err == nil {
+			t.Errorf("%s has started the program", command)
+		}
 	}
+	t.Run("the demo needs no flag", func(t *testing.T) {
+		output, _ := inProject(t, projectWith(t, ""), "--confine", "--", "sh", "-c", `"$0" demo; echo "code $?"`, commandtest.Path(t))
+		wantMatches(t, output, "code 0")
+	})
+	t.Run("init leaves other machines confined", func(t *testing.T) {
+		dir := projectWith(t, "")
+		inProject(t, dir, "init", "--confine=false", "--", "true")
+		if file := readFile(t, filepath.Join(dir, "fencepost.yaml")); strings.Contains(file, "confine") {
+			t.Errorf("got:\n%s", file)
+		}
+	})
 }

@@ -67,50 +67,34 @@ func TestRealData(t *testing.T) {
 	t.Run("a URL in .env", func(t *testing.T) {
 		t.Parallel()
 		url := newBilling(t, pg)
-		code, stdout, stderr := runToEnd(t, sweepInProject(t, ".env", "DATABASE_URL="+url, design)...)
-		flag := regexp.QuoteMeta("add --dependency 'DATABASE_URL=" + hidden(url) + "'")
-		wantMatches(t, stderr, `^fencepost: DATABASE_URL in \.env names the database "`+path.Base(url)+`" of `+server+`.*`+flag+`\nrunning without faults\n`)
-		wantMatches(t, stdout, `UNTESTED +nothing in `+server+` was compared\n +WARNING +the program connects to `+server+`.*`+flag+`.*--forbid real-data\)\n\nPASSED`)
-		if code != 0 {
+		code, _, stderr := runToEnd(t, sweepInProject(t, ".env", "DATABASE_URL="+url, design)...)
+		wantMatches(t, stderr, `refused a connection to 127.0.0.1:`+pg.Port+`, probably PostgreSQL.*`+regexp.QuoteMeta("add --dependency 'DATABASE_URL="+hidden(url)+"'"))
+		if wantRows(t, url, "0"); code != 2 {
 			t.Errorf("exit code %d", code)
 		}
 	})
-	t.Run("the advised flag", func(t *testing.T) {
+	t.Run("the advised flag, and a URL that the program does not use", func(t *testing.T) {
 		t.Parallel()
 		url := newBilling(t, pg)
-		code, stdout, stderr := runToEnd(t, sweepInProject(t, ".env", "DATABASE_URL="+url, design, "--dependency", "DATABASE_URL="+url)...)
+		dotEnv := "DATABASE_URL=" + url + "\nTEST_DATABASE_URL=" + newBilling(t, pg)
+		code, stdout, stderr := runToEnd(t, sweepInProject(t, ".env", dotEnv, design, "--dependency", "DATABASE_URL="+url)...)
 		if wantRows(t, url, "0"); code != 0 || strings.Contains(stdout+stderr, "real") {
 			t.Errorf("exit code %d:\n%s%s", code, stderr, stdout)
 		}
 	})
-	t.Run("a URL that the program does not use", func(t *testing.T) {
-		t.Parallel()
-		flags := []string{"--dependency", "DATABASE_URL=" + newBilling(t, pg), "--forbid", "real-data"}
-		code, stdout, stderr := runToEnd(t, sweepInProject(t, ".env", "TEST_DATABASE_URL="+newBilling(t, pg), design, flags...)...)
-		wantMatches(t, stderr, `TEST_DATABASE_URL in \.env names the database`)
-		if code != 0 || strings.Contains(stdout, "real") {
-			t.Errorf("exit code %d:\n%s", code, stdout)
-		}
-	})
-	for name, c := range map[string]struct{ parameters, server string }{
-		"only a connection":      {"", server},
-		"only a unix socket":     {"?host=" + pg.Dir, regexp.QuoteMeta("PostgreSQL at " + pg.Dir + "/.s.PGSQL." + pg.Port)},
-		"a connection per write": {"?application_name=short", server},
-	} {
-		t.Run(name, func(t *testing.T) {
+	for _, flag := range []string{"--confine=false", "--may-connect=localhost:" + pg.Port} {
+		t.Run("a pass names a database that is not compared", func(t *testing.T) {
 			t.Parallel()
-			settings := "DATABASE_URL='" + newBilling(t, pg) + c.parameters + "'"
-			code, stdout, stderr := runToEnd(t, sweepInProject(t, "settings", settings, design, "--forbid", "real-data")...)
-			wantMatches(t, stderr, `running without faults\nfencepost: the program connects to `+c.server+`\. .*--dependency NAME=postgres://USER@`)
-			wantMatches(t, stdout, `forbidden +the program connects to `+c.server+`.*\n\nFAILED .*the note real-data is forbidden`)
-			if code != 1 {
+			code, stdout, _ := runToEnd(t, sweepInProject(t, "settings", "DATABASE_URL="+newBilling(t, pg), design, flag)...)
+			wantMatches(t, stdout, `UNTESTED +nothing in `+server+` was compared\n`)
+			if code != 0 {
 				t.Errorf("exit code %d", code)
 			}
 		})
 	}
 	t.Run("nothing to compare", func(t *testing.T) {
 		t.Parallel()
-		code, _, stderr := runToEnd(t, sweepInProject(t, "settings", "DATABASE_URL="+newBilling(t, pg), "sql-inbox")...)
+		code, _, stderr := runToEnd(t, sweepInProject(t, "settings", "DATABASE_URL="+newBilling(t, pg), "sql-inbox", "--confine=false")...)
 		wantMatches(t, stderr, `all runs share these servers.*\n  `+server+`; to give each run a copy.*\nwithout faults the program has no effect`)
 		if code != 2 {
 			t.Errorf("exit code %d", code)
@@ -131,10 +115,8 @@ func TestRealDataInRedis(t *testing.T) {
 		port := servertest.FreePort(t)
 		redis := commandtest.Start(t, nil, "", servertest.Find(t, "redis-server", "redis-server"), "--bind", "127.0.0.1", "--port", port, "--save", "")
 		redis.Find(t, &redis.Stdout, "Ready to accept")
-		code, _, stderr := sweep(t, "--dependency", "REDIS_URL=redis://127.0.0.1:"+port, "--disturb", "true")
-		server := `Redis at 127\.0\.0\.1:` + port
-		wantMatches(t, stderr, `--dependency REDIS_URL names `+server+`\. .*no copy, because --disturb.*databases#redis\nrunning without faults`,
-			`all runs share these servers.*\n  `+server+`; .*\ntwo runs without faults disagree`)
+		code, _, stderr := sweep(t, "--dependency", "CACHE=127.0.0.1:"+port, "--env", "REDIS_URL=redis://{CACHE}")
+		wantMatches(t, stderr, `all runs share these servers.*\n  127\.0\.0\.1:`+port+`\ntwo runs without faults disagree`)
 		if code != 2 {
 			t.Errorf("exit code %d", code)
 		}
@@ -169,39 +151,26 @@ func TestRealDataInMySQL(t *testing.T) {
 	t.Run("only a connection", func(t *testing.T) {
 		needConnections(t)
 		url := my.URL(servertest.Admin, path.Base(newBilling(t, my)))
-		_, stdout, _ := runToEnd(t, sweepInProject(t, "settings", "DATABASE_URL="+url, "sql-forward")...)
-		wantMatches(t, stdout, `WARNING +the program connects to MySQL at 127\.0\.0\.1:`+my.Port+`\. .*NAME=mysql://USER@`)
+		_, _, stderr := runToEnd(t, sweepInProject(t, "settings", "DATABASE_URL="+url, "sql-forward")...)
+		wantMatches(t, stderr, `refused a connection to 127\.0\.0\.1:`+my.Port+`, probably MySQL.*NAME=mysql://USER@`)
+		wantRows(t, url, "0")
 	})
 	t.Run("the login of Docker's image", func(t *testing.T) {
 		name := path.Base(newBilling(t, my))
 		servertest.MustQuery(t, admin, "CREATE USER shop IDENTIFIED BY '"+servertest.Password+"'; GRANT ALL ON "+name+".* TO shop")
 		url := my.URL("shop", name)
-		sweep := func(forbid string) (int, string, string) {
-			return runToEnd(t, sweepInProject(t, ".env", "", "sql-forward", "--dependency", "DATABASE_URL="+url, "--forbid", forbid)...)
-		}
-		warning := `all runs write to your real database at 127\.0\.0\.1:` + my.Port + "/" + name + `.*GRANT ALL ON`
-		for _, note := range []string{"real-data", "no-copy"} {
-			code, stdout, stderr := sweep(note)
-			wantMatches(t, stderr, `(?s)`+warning+`.*running without faults`)
-			wantMatches(t, stdout, `forbidden +DATABASE_URL: `+warning+`.*--forbid `+note)
-			if code != 1 || strings.Count(stdout, "your real database") != 1 {
-				t.Errorf("exit code %d:\n%s", code, stdout)
-			}
+		sweep := sweepInProject(t, ".env", "", "sql-forward", "--dependency", "DATABASE_URL="+url)
+		code, _, stderr := runToEnd(t, sweep...)
+		wantMatches(t, stderr, `may not create the copies: GRANT ALL ON`)
+		if wantRows(t, url, "0"); code != 2 {
+			t.Errorf("without the grant, exit code %d", code)
 		}
 
-		_, _, stderr := runToEnd(t, sweepInProject(t, ".env", "", "sql-inbox", "--dependency", "DATABASE_URL="+url)...)
-		wantMatches(t, stderr, `all runs share these servers.*\n  DATABASE_URL: `+warning+`.*\nwithout faults the program has no effect`)
-
-		servertest.MustQuery(t, admin, composeGrant(t)+"DELETE FROM "+name+".inbox; DELETE FROM "+name+".ledger")
-		code, stdout, _ := sweep("real-data")
+		servertest.MustQuery(t, admin, composeGrant(t))
+		code, stdout, _ := runToEnd(t, sweep...)
 		if wantRows(t, url, "0"); code != 0 {
 			t.Errorf("with the grant, exit code %d:\n%s", code, stdout)
 		}
-	})
-	t.Run("a --setup for another server", func(t *testing.T) {
-		flags := []string{"--dependency", "DATABASE_URL=" + my.URL(servertest.Admin, path.Base(newBilling(t, my))), "--setup", "true", "--forbid", "copy-off"}
-		_, stdout, _ := runToEnd(t, sweepInProject(t, ".env", "", "sql-forward", flags...)...)
-		wantMatches(t, stdout, `forbidden +DATABASE_URL: all runs write to your real database.*--forbid copy-off`)
 	})
 	t.Run("two databases of one server", func(t *testing.T) {
 		books := newBilling(t, my)

@@ -90,7 +90,7 @@ func (p *Project) localServerIn(s setting) (at realdata.Database, ok bool) {
 func (p *Project) learnRefusals(start *sweep.Start) {
 	for i, r := range start.Refused {
 		p.Refused = slices.Insert(p.Refused, i, r.Text)
-		if r.Database == "" && r.To.Unreadable == "" {
+		if r.Database == "" && r.To.IsServer() {
 			p.suggestServer(r.To.String(), "if the program needs this server, and each run may repeat its calls")
 		}
 	}

@@ -18,7 +18,7 @@ import (
 const FileName = "fencepost.yaml"
 
 // sweepKeys are the keys under sweep, in the order of the file.
-var sweepKeys = []string{"command", "input", "input-key", "service", "env-file", "dependency", "require-copy", "env", "template", "signal", "confine", "confine-sockets", "may-connect", "listen", "setup", "effects", "parallel", "instances"}
+var sweepKeys = []string{"command", "input", "input-key", "service", "env-file", "dependency", "require-copy", "env", "template", "signal", "confine", "may-connect", "listen", "setup", "effects", "parallel", "instances"}
 
 // Write creates the scenario and the files that it names.
 func (p *Project) Write() error {
@@ -91,7 +91,7 @@ func (p *Project) writeKey(out *strings.Builder, indent, key string) {
 			head = "  - "
 		}
 		value := scalar(c.Value)
-		if key == "confine" || key == "confine-sockets" || key == "service" { // the keys that are no text
+		if key == "confine" || key == "service" { // the keys that are no text
 			value = c.Value
 		}
 		if key == "command" && p.commandList != nil {

@@ -107,17 +107,6 @@ func (p *Project) checkHosts() (isSafe bool) {
 
 const maxListed = 5
 
-// GuardUsualBroker adds an obstacle if a program that is not confined may have the address of a running broker in its code.
-func (p *Project) GuardUsualBroker(address string) {
-	if p.broker != "" || p.Obstacles != nil {
-		return
-	}
-	if listens(address) {
-		p.Obstacles = append(p.Obstacles, "a server listens at "+address+", and no setting names a broker. If that address is in the code, the program would consume the records there. "+
-			"Stop that server, or else remove "+FileName+" and run init with --confine=false")
-	}
-}
-
 func listens(address string) bool {
 	conn, err := net.DialTimeout("tcp", address, greetingTime)
 	if err == nil {

@@ -5,9 +5,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-
-	"github.com/fencepostmq/fencepost"
-	"github.com/fencepostmq/fencepost/internal/testkit/servertest"
 )
 
 func TestLocalServers(t *testing.T) {
@@ -34,29 +31,12 @@ func TestLocalServers(t *testing.T) {
 	}
 }
 
-// Confinement does not protect a file.
+// A program could not write to the file that its setting names.
 func TestConfinedDatabaseFile(t *testing.T) {
 	if _, err := read(t, map[string]string{".env": "DB=sqlite:///app.db"}, ""); err != nil {
 		t.Fatal(err)
 	}
 	if p, err := Read(t.Context(), Options{Command: []string{"./billing"}, Confines: true}); err != nil || p.Obstacles == nil {
 		t.Errorf("got no obstacle, and the error %v", err)
-	}
-}
-
-func TestGuardUsualBroker(t *testing.T) {
-	running := fencepost.RunT(t).Addr()
-	for _, c := range []struct {
-		dotEnv, address string
-		stops           bool
-	}{{"", running, true}, {"QUEUE=localhost:9092", running, false}, {"", "127.0.0.1:" + servertest.FreePort(t), false}} {
-		p, err := read(t, map[string]string{".env": c.dotEnv}, "")
-		if err != nil {
-			t.Fatal(err)
-		}
-		p.GuardUsualBroker(c.address)
-		if strings.Contains(fmt.Sprint(p.Obstacles), "--confine=false") != c.stops {
-			t.Errorf("%+v: got %q", c, p.Obstacles)
-		}
 	}
 }

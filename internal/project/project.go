@@ -75,7 +75,6 @@ type Options struct {
 	NeedsVariables bool     // an existing scenario names OwnEnvFile
 	Confines       bool
 	MayConnect     []string
-	UsualBroker    string   // at which a program that cannot be confined may find the user's Kafka, or ""
 	Flags          []string // as they were typed
 }
 
@@ -113,7 +112,7 @@ func newProject(ctx context.Context, o Options, l learned) (*Project, error) {
 		return nil, fmt.Errorf("--env-file: %w", err)
 	}
 	p := &Project{
-		Program: spec.Program{Command: slices.Clone(o.Command), Confine: o.Confines, ConfineSockets: o.Confines, Listen: l.listen},
+		Program: spec.Program{Command: slices.Clone(o.Command), Confine: o.Confines, Listen: l.listen},
 		options: o, learned: l, envFile: cmp.Or(o.EnvFile, dotEnv),
 		isUsed: map[string]bool{}, passwords: map[string]string{}, templates: map[string]string{},
 	}
@@ -143,15 +142,12 @@ func newProject(ctx context.Context, o Options, l learned) (*Project, error) {
 	p.chooseEnvFile(isSafe)
 	p.describeContainer()
 	if o.Confines {
-		p.choose("confine", "true", "the program reaches only the servers of its run; needs Linux")
-		p.choose("confine-sockets", "true", "that holds for unix sockets, too")
 		p.findLocalServers()
+	} else if why := confine.CheckCommand(o.Command); why != nil { // a machine that cannot confine is no reason to unconfine the others
+		p.choose("confine", "false", why.Error())
 	}
 	for _, address := range o.MayConnect {
 		p.Allow(address, "from --may-connect")
-	}
-	if o.UsualBroker != "" {
-		p.GuardUsualBroker(o.UsualBroker)
 	}
 	if l.listen != "" {
 		p.choose("listen", l.listen, "the program looks for Kafka there, which allows only one run at a time")

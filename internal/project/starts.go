@@ -62,7 +62,7 @@ func Describe(ctx context.Context, p *Project, start Starter) (*Project, error) 
 	}
 }
 
-// try returns nil if the program was not started, or was stopped. It adds what has gone wrong to the obstacles.
+// try returns nil if the program was not started, or its start has ended with an error. It adds what has gone wrong to the obstacles.
 func (p *Project) try(start Starter) *sweep.Start {
 	if p.Obstacles == nil {
 		p.checkServices()
@@ -76,7 +76,7 @@ func (p *Project) try(start Starter) *sweep.Start {
 	if r, ok := errors.AsType[*confine.Refusal](err); ok {
 		p.needed = []confine.Refusal{*r}
 	}
-	if err != nil || s.RealData != nil {
+	if err != nil {
 		return nil
 	}
 	// A program that goes on without a server, as without telemetry, does not need it.
@@ -113,10 +113,12 @@ func failuresOf(s *sweep.Start, err error) []string {
 	switch {
 	case err != nil:
 		return []string{err.Error()}
-	case s.RealData != nil:
-		return s.RealData
 	case s.HasExited:
-		return []string{phrase.WithOutput(fmt.Sprintf("it has exited with code %d instead of waiting for records", s.ExitCode), s.Output).Error()}
+		failure := fmt.Sprintf("it has exited with code %d instead of waiting for records", s.ExitCode)
+		if slices.ContainsFunc(s.Refused, func(r confine.Refusal) bool { return r.MayBeDownload() }) {
+			failure += "; " + confine.BuildFirst
+		}
+		return []string{phrase.WithOutput(failure, s.Output).Error()}
 	case !s.HasConnected && s.UsualBroker != "":
 		return []string{"it has not connected to the broker, and its output names " + s.UsualBroker + ": see env and listen in the file"}
 	case !s.HasConnected:
@@ -296,7 +298,9 @@ func (p *Project) Check(s *sweep.Start, err error) (failures []string, result st
 		if r.Database != "" {
 			return nil, fmt.Sprintf("NOT READY: %s, but was refused %s at %s.", reads, r.Database, r.To)
 		}
-		refused = append(refused, r.To.String())
+		if r.To.File == "" {
+			refused = append(refused, r.To.String())
+		}
 	}
 	if !p.Program.Confine {
 		return nil, "READY: " + reads + ". It is not confined, so it may have reached other servers than those of its run."

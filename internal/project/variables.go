@@ -51,9 +51,6 @@ func (p *Project) chooseEnvFile(isSafe bool) {
 		p.suggest("env-file", file, "once it names only test servers")
 		return
 	}
-	if !isSafe {
-		why = "it names another host, which setup, effects and teardown could reach, because only the program is confined"
-	}
 	p.Program.EnvFile = file
 	p.choose("env-file", file, why)
 }

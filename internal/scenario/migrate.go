@@ -11,6 +11,14 @@ import (
 // Errors and the JSON schema do not list them. So an editor marks such a line, while the file still opens.
 var migrations = []migration{
 	{key: "unknown-producer", value: "refuse", to: RejectUnknown},
+
+	// Confinement and copies prevent what these were about.
+	{key: "sweep.confine-sockets"},
+	{key: "sweep.forbid", value: "real-data"},
+	{key: "sweep.forbid", value: "unix-socket"},
+	{key: "sweep.forbid", value: "setup-server"},
+	{key: "sweep.forbid", value: "copy-off"},
+	{key: "sweep.forbid", value: "no-copy"},
 }
 
 // A migration renames or drops a key, or one value of a key:

@@ -51,7 +51,9 @@ func (d *decoder) flag(n ast.Node, f *flagtable.Flag, s Sweep) {
 	case *[]string:
 		d.oneOrList(n, func(n ast.Node) { s.add(f.Name, d.words(n)) })
 	case *bool:
-		s.set(f.Name, d.boolean(n))
+		if value := d.boolean(n); value || f.IsOn {
+			s[f.Name] = value
+		}
 	case *int:
 		s.set(f.Name, d.integer(n, 1, uint64(f.Max)))
 	case *time.Duration:
@@ -59,9 +61,9 @@ func (d *decoder) flag(n ast.Node, f *flagtable.Flag, s Sweep) {
 	}
 }
 
-// set stores a value, unless it is the default of its flag.
+// set stores a value, unless it is empty.
 func (s Sweep) set(key string, value any) {
-	if value != "" && value != false {
+	if value != "" {
 		s[key] = value
 	}
 }

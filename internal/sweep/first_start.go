@@ -20,8 +20,7 @@ import (
 
 // A Start is what a program does when it is started without input.
 type Start struct {
-	RealData []string          // the warnings about databases without a copy, because of which it was not started, or was stopped
-	Refused  []confine.Refusal // each server that Confine has kept it from
+	Refused []confine.Refusal // each server that Confine has kept it from
 
 	HasConnected bool           // to the broker
 	Reads, Asks  []string       // the topics that it has fetched from, and those that it has asked for
@@ -37,7 +36,7 @@ type Start struct {
 // maxFirstStart is the time limit of StartOnce.
 const maxFirstStart = 90 * time.Second
 
-// StartOnce starts a service without input, on copies of its databases. It never lets it go on with a database that has no copy.
+// StartOnce starts a service without input, on copies of its databases.
 // warn gets a sentence for each original that has changed, also if the start fails.
 func StartOnce(ctx context.Context, o Options, warn func(string)) (*Start, error) {
 	o.Service, o.Timeout = true, maxFirstStart
@@ -60,31 +59,19 @@ func StartOnce(ctx context.Context, o Options, warn func(string)) (*Start, error
 			warn(s.redact(warning))
 		}
 	}()
-	run, stop := context.WithCancel(s.ctx)
-	defer stop()
-	s.spec.WatchRealData(func(string) {}, stop)
 	start, before := &Start{}, process.ListeningPorts()
-	r := &recording.Recording{}
-	if run.Err() == nil {
-		at := play.Setting{Spec: s.spec, Baseline: &baseline.Baseline{Spec: s.spec, Program: spec.Service}, Start: s.start, Tuning: s.tuning}
-		script := play.FirstStart(func() {
-			start.NewPorts = lists.Filter(process.ListeningPorts(), func(port uint16) bool { return !slices.Contains(before, port) })
-		})
-		once := runner.Run{At: at, Script: script, Trial: trial.Trial{Purpose: trial.Learn}}
-		r, err = s.runner.Play(run, once)
-		if run.Err() == nil && s.tuning.Retreat() != "" { // a JVM has failed, perhaps because of our options
-			once.At.Tuning = nil
-			r, err = s.runner.Play(run, once)
-		}
+	at := play.Setting{Spec: s.spec, Baseline: &baseline.Baseline{Spec: s.spec, Program: spec.Service}, Start: s.start, Tuning: s.tuning}
+	script := play.FirstStart(func() {
+		start.NewPorts = lists.Filter(process.ListeningPorts(), func(port uint16) bool { return !slices.Contains(before, port) })
+	})
+	once := runner.Run{At: at, Script: script, Trial: trial.Trial{Purpose: trial.Learn}}
+	r, err := s.runner.Play(s.ctx, once)
+	if s.ctx.Err() == nil && s.tuning.Retreat() != "" { // a JVM has failed, perhaps because of our options
+		once.At.Tuning = nil
+		r, err = s.runner.Play(s.ctx, once)
 	}
 	if ctx.Err() != nil {
 		return nil, ctx.Err()
-	}
-	if run.Err() != nil && s.runner.Fatal() == nil {
-		for _, warning := range s.spec.RealData.Warnings() {
-			start.RealData = append(start.RealData, s.redact(warning))
-		}
-		return start, nil
 	}
 	if err != nil {
 		return nil, s.redacted(s.spec.Policy.Explain(err))

@@ -40,8 +40,6 @@ func (o *Options) idleInSweep(b *baseline.Baseline) []string {
 	unwritten := unwrittenPromises(b)
 	return warningsOf([]idleFlag{
 		o.idleForeignWrites(),
-		{len(o.MayConnect) > 0 && !o.Confine, "--may-connect has no effect without --confine: the program can reach any server"},
-		{o.ConfineSockets && !o.Confine, "--confine-sockets has no effect without --confine: the program can reach any server"},
 		{ends && o.Instances > 1, "--instances has no effect" + itEnds},
 		{ends && o.InOrder, "--in-order has no effect" + itEnds + ", and so gets all files before it starts"},
 		{ends && o.Disturb != "", "--disturb has no effect" + itEnds},
@@ -76,7 +74,7 @@ func (o *Options) IdleInSingleRun() []string {
 	return warningsOf([]idleFlag{
 		o.idleForeignWrites(),
 		{len(o.Copies) > 0 && len(o.Dependencies) == 0, "--copy has no effect without --dependency"},
-		{len(o.RequiredCopies) > 0 && len(o.Dependencies) == 0, "--require-copy has no effect without --dependency"},
+		{len(o.MayConnect) > 0 && !o.Confine && !o.RepeatsWork(), "--may-connect has no effect, because a single run is confined only with --input, --dependency or --confine"},
 		{lacksInput && len(o.Calls) > 0, "--calls has no effect" + notCompared},
 		{lacksInput && o.CallsKey != "", "--calls-key has no effect" + notCompared},
 		{lacksInput && o.Effects != "", "--effects has no effect but to allow a run without records" + notCompared},

@@ -13,34 +13,22 @@ import (
 
 // This file is the first step of a sweep. It decides how often the program is calibrated, and with which settings.
 
-// learn plays the runs without faults. It ends them when a hold begins, and plays them again after it. If they only waited, they would take
-// the hold for the pace of the program.
+// learn plays the runs without faults.
 func (s *session) learn(ctx context.Context) (*baseline.Baseline, error) {
-	defer s.hold.setInterrupt(nil)
 	s.beginsEarly = true
 	defer func() { s.beginsEarly = false }()
-	for {
-		s.head.close()
-		s.awaitHold(ctx)
-		if ctx.Err() != nil {
-			return nil, ctx.Err()
-		}
-		s.report(Progress{}) // the runs without faults begin
-		runs, interrupt := context.WithCancel(ctx)
-		s.hold.setInterrupt(interrupt)
-		b, err := s.calibrateTuned(runs)
-		isHeld := runs.Err() != nil && ctx.Err() == nil
-		interrupt()
-		if !isHeld {
-			return b, err
-		}
+	s.head.close()
+	if ctx.Err() != nil {
+		return nil, ctx.Err()
 	}
+	s.report(Progress{}) // the runs without faults begin
+	return s.calibrateTuned(ctx)
 }
 
 // calibrateTuned is calibrate with cheaper starts. If a JVM fails with them, it tries again with fewer settings.
 func (s *session) calibrateTuned(ctx context.Context) (b *baseline.Baseline, err error) {
 	if !s.options.PlainStarts {
-		s.tuning.Close()                    // that of runs which a hold has ended
+		s.tuning.Close()                    // that of a sweep which begins again
 		s.tuning, _ = stage.NewTuning(true) // without a directory for it, starts are plain
 	}
 	if s.keepsJars && s.tuning != nil {

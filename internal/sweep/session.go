@@ -21,7 +21,6 @@ type session struct {
 	options Options
 	spec    *spec.Spec
 	tuning  *stage.Tuning // nil in a single run
-	hold    hold
 	feeding feeding
 
 	uncommitted atomic.Pointer[recording.Recording] // see play.Setting
@@ -70,7 +69,11 @@ func openSession(ctx context.Context, o Options) (s *session, err error) {
 		o.IsCrowded = nil // the user has chosen
 	}
 	s.runner, s.ctx = runner.New(ctx, cmp.Or(o.fixedParallel(program), learningRuns), o.IsCrowded)
-	return s, s.redacted(s.spec.Open(ctx, s.notice))
+	if err := s.spec.Open(ctx, s.notice); err != nil {
+		return s, s.redacted(err)
+	}
+	s.spec.GuardRealData(s.notice)
+	return s, nil
 }
 
 // endRuns returns the fatal error of any run, or nil.
@@ -126,9 +129,5 @@ func (s *session) start(l stage.Launch) (play.Broker, error) {
 }
 
 func (s *session) setting(spec *spec.Spec, b *baseline.Baseline) play.Setting {
-	at := play.Setting{Spec: spec, Baseline: b, Start: s.start, Tuning: s.tuning, Waiting: func(what string) { s.report(Progress{Waiting: s.redact(what)}) }}
-	if s.options.Hold > 0 {
-		at.AwaitHold = s.awaitHold
-	}
-	return at
+	return play.Setting{Spec: spec, Baseline: b, Start: s.start, Tuning: s.tuning, Waiting: func(what string) { s.report(Progress{Waiting: s.redact(what)}) }}
 }

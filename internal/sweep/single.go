@@ -4,10 +4,12 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"slices"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare/phrase"
+	"github.com/fencepostmq/fencepost/internal/sweep/guard/confine"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
@@ -38,6 +40,10 @@ func Single(ctx context.Context, o Options, start func(stage.Launch) (play.Broke
 		return nil, err
 	}
 	defer s.outside(ctx) // gives its notes as notices
+	if o.RepeatsWork() {
+		s.spec.WatchOriginals(ctx, s.notice)
+		defer s.spec.Originals.End() // the same
+	}
 	if o.InOrder {
 		s.spec = s.spec.InOrder(spec.Order{IsGiven: true})
 	}
@@ -59,8 +65,9 @@ func Single(ctx context.Context, o Options, start func(stage.Launch) (play.Broke
 		err = fmt.Errorf("the program was not done within --timeout %s; %s", at.Baseline.Timeout(), r.Detail)
 	}
 	if err != nil {
-		return nil, s.redacted(seen.explain(err))
+		return nil, s.redacted(s.spec.Policy.Explain(seen.explain(err)))
 	}
+	s.explainRefusals(r.ExitCode != 0)
 	single := &result.SingleResult{ExitCode: r.ExitCode, Restarts: r.Restarts, Input: s.spec.Input.Len()}
 	if single.Input == 0 || ctx.Err() != nil {
 		return single, nil
@@ -68,6 +75,19 @@ func Single(ctx context.Context, o Options, start func(stage.Launch) (play.Broke
 	err = s.judgeSingle(s.ctx, r, single)
 	single.Redact(s.secrets())
 	return single, err
+}
+
+// explainRefusals names those that were no news when they happened.
+func (s *session) explainRefusals(hasFailed bool) {
+	refusals := s.spec.Policy.Refusals()
+	for _, r := range refusals {
+		if r.IsQuiet() {
+			s.notice(r.Text)
+		}
+	}
+	if hasFailed && slices.ContainsFunc(refusals, (*confine.Refusal).MayBeDownload) {
+		s.notice(confine.BuildFirst)
+	}
 }
 
 func (s *session) judgeSingle(ctx context.Context, r *recording.Recording, single *result.SingleResult) error {

@@ -50,7 +50,6 @@ type Options struct {
 	Timeout  time.Duration // of one run; 0 for the default
 	Delay    time.Duration // of the fault delay
 	Outage   time.Duration // of the fault long-outage, and of a single crash; 0 for their defaults
-	Hold     time.Duration // how long the program gets no input after a warning about real data
 	Timers   pace.Timers   // the zero value for DefaultTimers
 
 	// IsCrowded reports whether the machine has no room for another start. It is called one at a time, and may be nil.
@@ -152,7 +151,6 @@ func run(ctx context.Context, o Options, r *result.Result) (err error) {
 	}
 	defer func() { err = s.redacted(s.reportOutside(ctx, r, err)) }()
 	s.spec.WatchOriginals(ctx, s.notice)
-	s.watchRealData()
 	defer s.reportRealData(r)
 	defer func() { err = cmp.Or(s.endRuns(ctx), err) }()
 

@@ -133,11 +133,9 @@ export interface SweepOptions extends Pick<Options, 'faults' | 'brokers' | 'seed
   copy?: string | string[]
   /** The names of the dependencies on MySQL or Redis without whose copies the sweep stops. Unlike `copy`, it does not turn on the comparison of keys. */
   requireCopy?: string | string[]
-  /** Whether the program's connections to all servers but those of its run are refused. It needs Linux. */
+  /** Whether the program reaches only the servers of its run, which needs Linux. The default is true, unless FENCEPOST_CONFINE is false. */
   confine?: boolean
-  /** Whether `confine` also refuses unknown unix sockets. */
-  confineSockets?: boolean
-  /** What `confine` also allows: HOST:PORT, or the path of a unix socket. */
+  /** What the program may also reach: HOST:PORT, or the path of a unix socket. */
   mayConnect?: string | string[]
   /** The topics, groups and transactional ids that the runs may change, although the real cluster of `--upstream` had them before. */
   mayChange?: string | string[]

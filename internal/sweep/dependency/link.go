@@ -35,9 +35,11 @@ func (p *Proxy) accept(listener net.Listener, instance int, serve func(*link)) {
 			continue
 		}
 		p.tasks.Go(func() {
-			p.countOpened(instance)
-			p.countConnections(1)
-			defer p.countConnections(-1)
+			if instance != commandsInstance {
+				p.countOpened(instance)
+				p.countConnections(1)
+				defer p.countConnections(-1)
+			}
 			l := &link{Proxy: p, instance: instance, client: client, fromClient: bufio.NewReaderSize(client, bufferSize)}
 			l.ctx, l.cut = context.WithCancel(p.ctx)
 			defer l.cut()

@@ -27,6 +27,8 @@ type Run struct {
 	// ChooseName returns one of the two names of a table of Redis, see rediscopy.Server.Tables. It may be nil.
 	ChooseName func(name, former string) string
 	Observe    func(Call) // gets each call that has ended or was cut, from any goroutine
+	// HasCommands opens a port for the commands around the run, see Proxy.CommandVars.
+	HasCommands bool
 	// ThinsCalls saves memory in a run that asks only which shapes an instance has called, and not how often.
 	ThinsCalls bool
 	// Carries returns the input records whose words are in the values of a call; see the type Carries. Any goroutine calls it.
@@ -62,6 +64,8 @@ type Proxy struct {
 	run       Run
 	handler   handler
 	listeners []net.Listener
+
+	forCommands net.Listener // or nil
 
 	ctx    context.Context // ends with Close
 	cancel context.CancelFunc
@@ -106,7 +110,7 @@ func (p *Proxy) listen(ctx context.Context) (err error) {
 		p.listeners = append(p.listeners, l)
 		p.tasks.Go(func() { p.handler.serve(l, instance) })
 	}
-	return nil
+	return p.listenForCommands()
 }
 
 func (r Run) listen() (net.Listener, error) {
@@ -210,6 +214,9 @@ func (p *Proxy) shutDown() {
 	p.cancel()
 	for _, l := range p.listeners {
 		l.Close()
+	}
+	if p.forCommands != nil {
+		p.forCommands.Close()
 	}
 	p.tasks.Wait()
 	if p.handler != nil {

@@ -48,7 +48,7 @@ func playDisturb(p *play.Player) {
 		p.FeedWaves(1)
 		p.AwaitGoal(pace.NextWave)
 	}
-	g := s.Commands.Start(p.Spec.Disturb)
+	g := s.Commands.Disturb(p.Spec.Disturb)
 	if g == nil {
 		return
 	}

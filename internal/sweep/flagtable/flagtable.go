@@ -27,6 +27,7 @@ type Flag struct {
 	Usage  string // the help text; "" if the command declares the flag with those of the broker
 	Group  Group  // in the help text; a flag with a Usage needs one
 	Single bool   // a single run has the flag, too
+	IsOn   bool   // the default of a bool
 
 	// These apply to the key in a scenario file.
 	Max      int    // of a number; the minimum is 1
@@ -41,6 +42,12 @@ const (
 	afterName   = `^([^=]*=)`
 	afterStub   = `^([^=]*=stub:)`
 	afterSchema = `^([^=]*=(?:bare:)?).*\.` // a key may have a type such as long instead
+)
+
+// The help texts of flags that init and records have, too.
+const (
+	ConfineUsage    = "keep the program from other servers than those of its run, and from changing your SQLite files; needs Linux. To do without, use --confine=false or FENCEPOST_CONFINE=false"
+	MayConnectUsage = "let the confined program also reach `ADDRESS`: HOST:PORT, or the path of a unix socket; repeatable"
 )
 
 // maxParallel is far more runs at a time than a sweep has cells.
@@ -73,9 +80,8 @@ func (v *Values) Flags() []Flag {
 		{Name: "listen", Group: Program, Field: &v.Listen, Usage: "serve Kafka at the fixed address `HOST:PORT`, which allows only one run at a time"},
 
 		{Name: "dependency", Group: Dependencies, Field: &v.Dependencies, Single: true, Path: afterStub, Absolute: true, ByName: true, Usage: "put a proxy in front of a database or an API, as `NAME=URL`; the program finds the proxy's URL in the variable NAME. NAME alone takes the URL from that variable; repeatable"},
-		{Name: "confine", Group: Dependencies, Field: &v.Confine, Usage: "let the program reach only the servers of its run; needs Linux"},
-		{Name: "confine-sockets", Group: Dependencies, Field: &v.ConfineSockets, Usage: "with --confine, also keep the program from unknown unix sockets"},
-		{Name: "may-connect", Group: Dependencies, Field: &v.MayConnect, Usage: "with --confine, also allow `ADDRESS`: HOST:PORT, or the path of a unix socket; repeatable"},
+		{Name: "confine", Group: Dependencies, Field: &v.Confine, Single: true, IsOn: true, Usage: ConfineUsage},
+		{Name: "may-connect", Group: Dependencies, Field: &v.MayConnect, Single: true, Usage: MayConnectUsage},
 		{Name: "may-change", Group: Dependencies, Field: &v.MayChange, Single: true, Usage: "with --upstream, let the runs change the topic, group or transactional id `NAME`, although the cluster had it before; repeatable"},
 		{Name: "calls", Group: Dependencies, Field: &v.Calls, Single: true, Usage: "check that the program's HTTP calls that match `PATTERN`, such as 'POST /charges', are neither lost nor repeated; repeatable"},
 		{Name: "calls-key", Group: Dependencies, Field: &v.CallsKey, Single: true, Usage: "calls with the same `HEADER` count once (default: Idempotency-Key)"},

@@ -54,8 +54,6 @@ type Setting struct {
 	Obstacle func(sentence string)
 	// NoInput gets a hint, again and again, while a consumer waits for records although the sweep has no input. It may be nil.
 	NoInput func(hint string)
-	// AwaitHold returns when a run may start, after a warning about real data. It is nil if the sweep never waits for the user.
-	AwaitHold func(context.Context)
 	// Uncommitted is an earlier run without faults that has waited in vain, see baseline.HasWaitedInVain. It may be nil.
 	Uncommitted *recording.Recording
 	// KeepsSnapshots puts the outputs at each snapshot into the recording, so that a test can save them. That takes much memory.
@@ -106,15 +104,11 @@ func (e earlyEnd) Error() string { return "the run has ended: " + string(e) }
 
 // Run runs a trial. No process and no directory of it is left when it returns. The recording is never nil.
 func Run(ctx context.Context, at Setting, script *Script, t trial.Trial) (*recording.Recording, error) {
-	if at.AwaitHold != nil {
-		at.AwaitHold(ctx)
-	}
 	began := time.Now()
 	p := &Player{Spec: at.Spec, Base: at.Baseline, script: script, Trial: t, at: at, exits: map[*stage.Instance]int{}, Rec: recording.Recording{Cell: t.Cell, Name: spec.NewRunName(), Began: began.Unix()}}
 	p.startExits = map[*stage.Instance]startExits{}
 	p.Rec.Purpose, p.Rec.LeftOut, p.Rec.Pair = t.Purpose, t.LeftOut, t.Pair
 	p.clock = clock{limit: at.Baseline.Timeout(), waiting: at.Waiting}
-	p.meter.connections = connectionWatch{ctx: ctx, spec: at.Spec, seen: map[string]bool{}}
 	config := p.config(at)
 	config.Start = func(l stage.Launch) (_ stage.Broker, err error) {
 		p.broker, err = at.Start(l)
@@ -146,14 +140,13 @@ func Run(ctx context.Context, at Setting, script *Script, t trial.Trial) (*recor
 	}
 	err = p.record()
 	CollectSecrets(p.Spec, &p.Rec)
-	p.meter.connections.finish(p.Stage)
-	p.Spec.Brokers.Identify(ctx, p.meter.peers) // before the servers of Setup end
+	p.noteServers(ctx)
 	p.Stage.SaveArchives()
 	if err := p.Stage.Close(); err != nil {
 		p.Rec.Teardown = err.Error()
 	}
 	p.Rec.Seconds = time.Since(began).Seconds()
-	p.Rec.Refused = p.Spec.Policy.End(p.Stage.Confined)
+	p.Rec.Refused = p.Spec.Policy.End(p.Stage.Confined, p.Stage.Commands.Output())
 	p.Spec.Originals.EndRun()
 	return &p.Rec, cmp.Or(p.checkDatabases(ctx), p.Spec.Cluster.Err(), p.Spec.Policy.Err(), p.checkCopies(), err)
 }

@@ -48,12 +48,11 @@ func withoutFaults(feed, then func(*Player)) *Script {
 
 // A meter measures how a program behaves in time.
 type meter struct {
-	pace        pace.Pace
-	lastActive  time.Time
-	sampled     time.Time
-	peers       []otherserver.Server
-	connections connectionWatch
-	written     int // the most records that it had written to a topic at an exit
+	pace       pace.Pace
+	lastActive time.Time
+	sampled    time.Time
+	peers      []otherserver.Server
+	written    int // the most records that it had written to a topic at an exit
 }
 
 // maxOtherServers is the number of addresses that a meter keeps.
@@ -78,13 +77,11 @@ func (m *meter) follow(s *stage.Stage, v *stage.Snapshot) {
 
 func (m *meter) sample(s *stage.Stage) {
 	m.sampled = time.Now()
-	others := s.OtherServers()
-	for _, peer := range others {
+	for _, peer := range s.OtherServers() {
 		if len(m.peers) < maxOtherServers {
 			m.peers = text.AppendNew(m.peers, peer)
 		}
 	}
-	m.connections.look(s, others, m.peers)
 }
 
 // watch is all that a meter does in a cell. A program may connect to another broker only after a fault, as for its dead letters.

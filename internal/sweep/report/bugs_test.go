@@ -29,7 +29,7 @@ FAILED in 14 s: billing has 2 bugs
 
 func TestWarningsLeaveTheScreenToBugs(t *testing.T) {
 	r := passing()
-	r.Notes = []note.Note{{Name: note.RealData, Text: "the program connects to Redis"}, {Name: note.RealData, Text: "the program connects to MySQL"}}
+	r.Notes = []note.Note{{Name: note.Bypass, Text: "the program connects to Redis"}, {Name: note.Bypass, Text: "the program connects to MySQL"}}
 	breakCell(r, "fetch/after/kill/first", judge.Problem{Outcome: cell.Lost, Text: "o-01", Advice: "commit later"})
 	breakCell(r, "produce/before/fatal/first", judge.Problem{Outcome: cell.Stalled, Text: "it did nothing", Advice: "exit"}, request(1, trace.Written, "Produce to audit"))
 	r.Findings[1].Breaks = false

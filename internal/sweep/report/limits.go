@@ -37,7 +37,7 @@ func limits(r *result.Result) []row {
 		all.add(commandLabel, "", r.TestWith)
 	}
 	all = append(all, changes(r)...)
-	for _, n := range withoutTwins(r.Notes) {
+	for _, n := range r.Notes {
 		if n.Forbidden {
 			all.add("forbidden", red, n.Text+" (this fails because of "+n.Flag()+")")
 		} else if n.IsAboutRealData() {
@@ -53,19 +53,6 @@ func limits(r *result.Result) []row {
 		all = append(all, row{"error", []string{text.PrintableLines(r.Error)}, red})
 	}
 	return all
-}
-
-// withoutTwins keeps one of the notes with the same text, such as real-data and no-copy: a forbidden one, or else the first.
-func withoutTwins(notes []note.Note) (kept []note.Note) {
-	for _, n := range notes {
-		i := slices.IndexFunc(kept, func(other note.Note) bool { return other.Text == n.Text })
-		if i < 0 {
-			kept = append(kept, n)
-		} else if n.Forbidden {
-			kept[i] = n
-		}
-	}
-	return kept
 }
 
 // remarks returns the notes that fail nothing, and the faults that have not happened.

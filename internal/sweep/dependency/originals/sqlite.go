@@ -13,9 +13,24 @@ import (
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
-// SQLiteFiles returns the databases that are in a folder now. A file that a run creates has no data of the user.
-func SQLiteFiles(dir string) Source {
-	paths := findSQLite(cmp.Or(dir, "."))
+// FindSQLite returns the databases that are in a folder now, and those among some paths, which are relative to the folder.
+// A file that a run creates has no data of the user.
+func FindSQLite(dir string, named ...string) []string {
+	open := openFiles()
+	paths := findSQLite(cmp.Or(dir, "."), open)
+	for _, path := range named {
+		if !filepath.IsAbs(path) {
+			path = filepath.Join(dir, path)
+		}
+		if isSQLite(path, open) {
+			paths = text.AppendNew(paths, path)
+		}
+	}
+	return paths
+}
+
+// SQLiteFiles returns some databases as a source.
+func SQLiteFiles(paths []string) Source {
 	take := func(context.Context) (Fingerprint, error) {
 		all := Fingerprint{}
 		for _, path := range paths {
@@ -55,8 +70,8 @@ var extension = text.Regexp(`^[^:]+\.(?:db|sqlite3?|duckdb)$`)
 func HasDatabaseExtension(path string) bool { return extension().MatchString(path) }
 
 // findSQLite goes level by level, so that a large folder of build output does not hide the files beside it.
-func findSQLite(root string) (paths []string) {
-	room, open := maxEntries, openFiles()
+func findSQLite(root string, open []os.FileInfo) (paths []string) {
+	room := maxEntries
 	for queue := []string{root}; len(queue) > 0 && room > 0; queue = queue[1:] {
 		for _, entry := range firstEntries(queue[0], room) {
 			room--

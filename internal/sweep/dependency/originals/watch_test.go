@@ -55,7 +55,7 @@ func TestSQLiteFiles(t *testing.T) {
 	for _, file := range []string{"data/no-extension", "logged.db", "removed.db", "read.db", ".cache/tool.db", "fencepost-17/run.db", ".coverage", ".coverage.host.17", ".dev.db"} {
 		run(file, "PRAGMA journal_mode = WAL", "CREATE TABLE paid (cents)")
 	}
-	w := Begin(t.Context(), func(string) {}, SQLiteFiles(""))
+	w := Begin(t.Context(), func(string) {}, SQLiteFiles(FindSQLite("")))
 	run("read.db", keepLog, "SELECT * FROM paid")
 	run("new.db", "CREATE TABLE paid (cents)")
 	run(".cache/tool.db", insert)

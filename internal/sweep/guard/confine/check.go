@@ -1,6 +1,7 @@
 package confine
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net"
@@ -45,12 +46,39 @@ var (
 	program = text.Regexp(`(?:^|[;&|(\n])\s*(?:(?:exec|env|\w+=\S*)\s+)*([^\s;&|()]+)`)
 )
 
-// ErrSetuid is the error of Check for a command such as sudo. The program itself could be confined, so only the user may decide to go on.
-var ErrSetuid = errors.New("needs setuid, which a confined program lacks")
+// Variable is false on a machine whose user has chosen to do without confinement.
+const Variable = "FENCEPOST_CONFINE"
 
-// Check returns why a command cannot be confined, or nil.
-// A line such as "docker compose up -d db && ./billing" can be. The refusal of the engine's socket then says what to do.
-func Check(command []string) error {
+// IsOnHere reports whether programs are confined on this machine, unless a flag says otherwise.
+func IsOnHere() (bool, error) {
+	isOn, err := strconv.ParseBool(cmp.Or(os.Getenv(Variable), "true"))
+	if err != nil {
+		return true, fmt.Errorf("invalid %s=%q: want true or false", Variable, os.Getenv(Variable))
+	}
+	return isOn, nil
+}
+
+// Impossible returns the error for a program that cannot be confined.
+func Impossible(why error) error {
+	return fmt.Errorf("cannot keep the program from your real servers and files, because %w. To run it without confinement, add --confine=false", why)
+}
+
+// Check returns an error if the commands of a program cannot be confined on this machine.
+func Check(commands ...[]string) error {
+	if err := process.ProbeGate(); err != nil {
+		return fmt.Errorf("%w, or set %s=false once for this machine", Impossible(err), Variable)
+	}
+	for _, command := range commands {
+		if err := CheckCommand(command); err != nil {
+			return Impossible(err)
+		}
+	}
+	return nil
+}
+
+// CheckCommand returns why no machine can confine a command, or nil.
+// A line such as "docker compose up -d db && ./billing" can be confined. The refusal of the engine's socket then says what to do.
+func CheckCommand(command []string) error {
 	names := programsIn(command)
 	if len(names) > 0 && lists.Every(names, isContainerEngine) {
 		return errors.New("a container is no child of the command")
@@ -59,9 +87,9 @@ func Check(command []string) error {
 		return fmt.Errorf("%s is a snap", text.Printable(names[0]))
 	}
 	if i := slices.IndexFunc(names, needsSetuid); i >= 0 {
-		return fmt.Errorf("%s %w", text.Printable(names[i]), ErrSetuid)
+		return fmt.Errorf("%s needs setuid, which a confined program lacks", text.Printable(names[i]))
 	}
-	return process.ProbeGate()
+	return nil
 }
 
 // programsIn returns the program of a command, or those in the line of its shell.

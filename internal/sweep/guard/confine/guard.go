@@ -8,17 +8,17 @@ import (
 )
 
 // Guard returns the gate for a program outside a sweep. It has the rules of a Policy, and own are the addresses of its run.
-// The channel gets each refused server once, up to maxRefusals. tag is Command.Tag.
-func Guard(tag string, own, mayConnect []string) (*process.Gate, <-chan process.Destination, error) {
-	policy := &Policy{MayConnect: mayConnect, ConfinesSockets: true, RealData: new(realdata.Watch)}
+// The channel gets each refused server or file once, up to maxRefusals. tag is Command.Tag.
+func Guard(tag string, own, mayConnect, files []string) (*process.Gate, <-chan process.Destination, error) {
+	policy := &Policy{MayConnect: mayConnect, RealData: new(realdata.Index)}
 	refused := make(chan process.Destination, maxRefusals)
 	var mu sync.Mutex
 	seen := map[process.Destination]bool{}
-	gate, err := process.OpenGate(tag, func(gate *process.Gate, to process.Destination) bool {
+	gate, err := process.OpenGate(tag, files, func(gate *process.Gate, to process.Destination) bool {
 		if isHarmless(to, "", own) {
 			return true
 		}
-		if d := policy.search(gate, to); d != refuse {
+		if d := policy.search(gate.Serves, to); d != refuse {
 			return d == allow
 		}
 		mu.Lock()

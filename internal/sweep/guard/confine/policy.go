@@ -1,6 +1,5 @@
-// Package confine decides which servers a program may reach under --confine, and explains each refusal.
-// A TCP address is refused unless it is known to be safe. What probably listens there changes only the explanation, and whether the sweep goes on.
-// With --confine-sockets, the same holds for a unix socket. Without it, one is refused only if it seems to lead to a database or a container engine.
+// Package confine decides which servers a program may reach, keeps it from changing the user's SQLite files, and explains each refusal.
+// An address is refused unless it is known to be safe. What probably listens there changes only the explanation, and whether the sweep goes on.
 package confine
 
 import (
@@ -8,6 +7,7 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
+	"os"
 	"path"
 	"slices"
 	"strings"
@@ -21,73 +21,108 @@ import (
 
 // A Policy is shared by the runs of one sweep. It is safe for concurrent use, and a nil one has refused nothing.
 type Policy struct {
-	MayConnect      []string // HOST:PORT, or the path of a unix socket
-	ConfinesSockets bool     // an unknown unix socket is refused
-	HasFixedBroker  bool     // the sweep has --listen
-	RealData        *realdata.Watch
-	Notice          func(string)
-
-	sockets, lasting warningList // see UnknownSockets and LastingServers
+	MayConnect     []string // HOST:PORT, or the path of a unix socket
+	Files          []string // that no process of a run may change
+	HasFixedBroker bool     // the sweep has --listen
+	RealData       *realdata.Index
+	Notice         func(string)
 
 	mu       sync.Mutex
-	allowed  map[process.Destination]decision // those that took a search, by keyOf
+	allowed  map[process.Destination]bool // those that took a search, by keyOf
 	refusals []*Refusal
 	err      error
 }
 
 // A Run is the part of a policy that differs between runs.
 type Run struct {
+	Tag           string          // see process.Command
 	Dir           string          // {dir}, or ""
 	Addresses     func() []string // of its brokers, proxies and {port}s; any goroutine calls it
+	HasCommands   bool            // --setup, --effects or --teardown
 	WithoutFaults bool
 
-	// Until the gate of the run is closed, the lock of the policy guards these.
-	refusals []*Refusal
-	ofSetup  []netip.AddrPort // the servers that the run has reached with allowForSetup
+	// Open sets the gates. The commands have their own, because they also reach the server of a dependency without copies.
+	Program, Commands *process.Gate
+
+	refusals []*Refusal // until the gates are closed, the lock of the policy guards them
 }
 
-// A decision says whether a connection is made, and what the user hears of it.
+// Open opens the gates of a run. The caller has to close the run, also after an error.
+func (p *Policy) Open(run *Run) (err error) {
+	p.mu.Lock() // the goroutines of the first gate read the second
+	defer p.mu.Unlock()
+	run.Program, err = process.OpenGate(run.Tag, p.Files, func(_ *process.Gate, to process.Destination) bool { return p.allows(run, to, false) })
+	if err == nil && run.HasCommands {
+		run.Commands, err = process.OpenGate(run.Tag, p.Files, func(_ *process.Gate, to process.Destination) bool { return p.allows(run, to, true) })
+	}
+	return err
+}
+
+// Close closes the gates. The processes of the run must have ended.
+func (run *Run) Close() {
+	run.Program.Close()
+	run.Commands.Close()
+}
+
+// serves reports whether a process of the run listens at a destination.
+func (run *Run) serves(to process.Destination) bool {
+	return run.Program.Serves(to) || run.Commands != nil && run.Commands.Serves(to)
+}
+
+// ReachableOriginals returns a warning for each copied dependency whose server MayConnect allows.
+func (p *Policy) ReachableOriginals() []string {
+	if p == nil {
+		return nil
+	}
+	return p.RealData.ReachableOriginals(p.MayConnect)
+}
+
+// A decision says whether a connection is made, and whether the user hears of it.
 type decision int
 
 const (
 	refuse decision = iota
 	allow
-	allowForSetup // the port has been opened during a sweep with --setup
-	allowUnknown  // a unix socket, without ConfinesSockets
-	noServer      // a unix socket that does not exist, as when libpq looks for Kerberos. It fails either way, so it is not reported
+	noServer // a unix socket that does not exist, as when libpq looks for Kerberos. It would fail anyway, so it is not reported
 )
 
-// Allows decides a connection of a run, and records what the user has to know.
-func (p *Policy) Allows(run *Run, gate *process.Gate, to process.Destination) bool {
-	if isHarmless(to, run.Dir, run.Addresses()) {
+// allows decides a connection of a run, and records what the user has to know.
+func (p *Policy) allows(run *Run, to process.Destination, isCommand bool) bool {
+	if isHarmless(to, run.Dir, run.Addresses()) || p.wasAllowed(to) {
 		return true
 	}
-	p.mu.Lock()
-	d, isKnown := p.allowed[keyOf(to)]
-	p.mu.Unlock()
-	if !isKnown {
-		d = p.search(gate, to)
+	if isCommand && p.isServerWithoutCopies(to) {
+		return true
 	}
-	if d == allowUnknown {
-		p.noteSocket(to.Socket)
-	}
+	d := p.search(run.serves, to)
 
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	switch d {
-	case noServer:
-		return !p.ConfinesSockets // a server may create it before the kernel looks
+	case allow:
+		if p.allowed == nil {
+			p.allowed = map[process.Destination]bool{}
+		}
+		p.allowed[keyOf(to)] = true
 	case refuse:
-		p.refuseLocked(run, to)
+		p.refuseLocked(run, to, isCommand)
+	}
+	return d == allow
+}
+
+func (p *Policy) wasAllowed(to process.Destination) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.allowed[keyOf(to)]
+}
+
+// isServerWithoutCopies reports whether the user has named a server itself, as for a --setup that creates a database for each run.
+func (p *Policy) isServerWithoutCopies(to process.Destination) bool {
+	if !to.IsServer() {
 		return false
-	case allowForSetup:
-		run.ofSetup = text.AppendNew(run.ofSetup, canonical(to.Address))
 	}
-	if p.allowed == nil {
-		p.allowed = map[process.Destination]decision{}
-	}
-	p.allowed[keyOf(to)] = d
-	return true
+	name, hasCopies := p.RealData.DependencyAt(context.Background(), realdata.Connection{Address: canonical(to.Address), Socket: to.Socket})
+	return name != "" && !hasCopies
 }
 
 // systemSocket matches the sockets through which libc looks up hosts and users, and those of the system's log.
@@ -97,7 +132,7 @@ const dnsPort = 53
 
 // isHarmless reports whether a destination belongs to the run, or is the system's for names or logs. It is pure.
 func isHarmless(to process.Destination, dir string, own []string) bool {
-	if to.Unreadable != "" {
+	if !to.IsServer() {
 		return false
 	}
 	if to.Socket == "" {
@@ -117,39 +152,37 @@ func isHarmless(to process.Destination, dir string, own []string) bool {
 	return isPostgres && slices.Contains(own, "127.0.0.1:"+port)
 }
 
-// search finds out whether the user, --setup or the program itself accounts for a server.
-func (p *Policy) search(gate *process.Gate, to process.Destination) decision {
-	if to.Unreadable != "" {
+// search finds out whether the user or the run itself accounts for a server.
+func (p *Policy) search(serves func(process.Destination) bool, to process.Destination) decision {
+	if !to.IsServer() {
 		return refuse
 	}
 	if to.Socket != "" {
-		return p.searchSocket(gate, to)
+		return p.searchSocket(serves, to)
 	}
 	leadsThere := func(entry string) bool {
 		return slices.Contains(resolve(entry, to.Address.Port()), canonical(to.Address))
 	}
-	switch {
-	case slices.ContainsFunc(p.MayConnect, leadsThere), gate.Serves(to):
+	if slices.ContainsFunc(p.MayConnect, leadsThere) || serves(to) {
 		return allow
-	case p.RealData.IsOfSetup(connectionTo(to)):
-		return allowForSetup
 	}
 	return refuse
 }
 
-func (p *Policy) searchSocket(gate *process.Gate, to process.Destination) decision {
-	exists := process.SocketExists(to.Socket) // first, because the program may be about to create it
+func (p *Policy) searchSocket(serves func(process.Destination) bool, to process.Destination) decision {
+	file, err := os.Stat(to.Socket)
+	isThatSocket := func(entry string) bool {
+		other, errOther := os.Stat(entry) // /var/run is a link to /run
+		return entry == to.Socket || err == nil && errOther == nil && os.SameFile(file, other)
+	}
+	exists := process.SocketExists(to.Socket) // before serves, because the program may be about to create it
 	switch {
-	case slices.Contains(p.MayConnect, to.Socket), gate.Serves(to):
+	case slices.ContainsFunc(p.MayConnect, isThatSocket), serves(to):
 		return allow
-	case p.leadsToData(to):
-		return refuse
-	case !exists:
-		return noServer
-	case p.ConfinesSockets:
+	case exists, p.leadsToData(to):
 		return refuse
 	}
-	return allowUnknown
+	return noServer
 }
 
 // leadsToData reports whether a unix socket seems to be that of a database or of a container engine.

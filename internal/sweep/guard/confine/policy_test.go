@@ -46,14 +46,14 @@ func TestCheckContainer(t *testing.T) {
 		"docker compose up -d db && ./billing": false, "docker run -v $(pwd):/app \\\n billing 2>&1": true,
 		"docker run billing": true, "cd app && A=1 exec /usr/bin/podman run billing": true, "./billing --profile docker": false,
 	} {
-		if err := Check([]string{"sh", "-c", line}); strings.Contains(fmt.Sprint(err), "container") != want {
+		if err := CheckCommand([]string{"sh", "-c", line}); strings.Contains(fmt.Sprint(err), "container") != want {
 			t.Errorf("%s: got %v", line, err)
 		}
 	}
 }
 
 func TestCheckShellInContainer(t *testing.T) {
-	if err := Check([]string{"docker", "run", "billing", "sh", "-c", "./migrate && ./billing"}); !strings.Contains(fmt.Sprint(err), "container") {
+	if err := CheckCommand([]string{"docker", "run", "billing", "sh", "-c", "./migrate && ./billing"}); !strings.Contains(fmt.Sprint(err), "container") {
 		t.Errorf("got %v", err)
 	}
 }

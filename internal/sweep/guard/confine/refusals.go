@@ -5,7 +5,9 @@ import (
 	"context"
 	"fmt"
 	"net/netip"
+	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/fencepostmq/fencepost/internal/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/guard/otherserver"
@@ -13,7 +15,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
-// A Refusal is a server that the program has asked for in vain. As an error, it ends the sweep.
+// A Refusal is a server that the program has asked for in vain, or a file that it could only read. As an error, it ends the sweep.
 type Refusal struct {
 	To       process.Destination // as it was first asked for
 	Text     string              // names the address, what probably listens there, and the flag to add
@@ -21,9 +23,10 @@ type Refusal struct {
 	IsBroker bool
 	IsFree   bool // it is on loopback, and nothing listens there
 
-	isFatal   bool
-	explained chan struct{} // is closed when the fields above are set
-	isUsual   bool          // a run without faults has asked for it; the lock of the policy guards it
+	isFatal     bool
+	isOfCommand bool          // --setup, --effects or --teardown was the first to ask
+	explained   chan struct{} // is closed when the fields above are set
+	isUsual     bool          // a run without faults has asked for it; the lock of the policy guards it
 }
 
 func (r *Refusal) Error() string { return r.Text }
@@ -31,13 +34,13 @@ func (r *Refusal) Error() string { return r.Text }
 // maxRefusals is the number of refused servers that a sweep names. It refuses any further ones, too.
 const maxRefusals = 100
 
-func (p *Policy) refuseLocked(run *Run, to process.Destination) {
+func (p *Policy) refuseLocked(run *Run, to process.Destination, isCommand bool) {
 	i := slices.IndexFunc(p.refusals, func(r *Refusal) bool { return keyOf(r.To) == keyOf(to) })
 	if i < 0 && len(p.refusals) == maxRefusals {
 		return
 	}
 	if i < 0 {
-		i, p.refusals = len(p.refusals), append(p.refusals, &Refusal{To: to, explained: make(chan struct{})})
+		i, p.refusals = len(p.refusals), append(p.refusals, &Refusal{To: to, isOfCommand: isCommand, explained: make(chan struct{})})
 		go p.announce(p.refusals[i]) // a silent server takes seconds, and the program must not wait for that
 	}
 	r := p.refusals[i]
@@ -47,16 +50,32 @@ func (p *Policy) refuseLocked(run *Run, to process.Destination) {
 
 func (p *Policy) announce(r *Refusal) {
 	defer close(r.explained)
-	r.Text = text.Printable("the sweep has refused a connection to " + r.To.String() + ", " + p.explain(r))
-	switch {
-	case r.isFatal:
-		p.mu.Lock()
-		defer p.mu.Unlock()
-		p.err = cmp.Or(p.err, error(r))
-	case r.IsFree: // another process of the program may be about to listen there
-	default:
+	if r.To.File != "" {
+		r.Text = text.Printable(readOnlyText(r.To.File))
+	} else {
+		r.Text = text.Printable("refused a connection to " + r.To.String() + ", " + p.explain(r))
+	}
+	if r.isFatal {
+		p.stop(r)
+	} else if !r.IsQuiet() {
 		p.Notice(r.Text)
 	}
+}
+
+// IsQuiet reports whether a refusal is no news when it happens. Another process of the program may be about to listen at a free port.
+// SQLite asks to write to its file, even if it only reads.
+func (r *Refusal) IsQuiet() bool { return r.IsFree || r.To.File != "" }
+
+func (p *Policy) stop(r *Refusal) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.err = cmp.Or(p.err, error(r))
+}
+
+func readOnlyText(file string) string {
+	return fmt.Sprintf("%s is read-only in each run, so that it keeps its content. If the program writes there, give each run its own file: "+
+		"add --setup %s, and give the program the path {dir}/%s with --env or as an argument",
+		file, text.ShellWord("cp "+text.ShellWord(file)+"* {dir}"), filepath.Base(file))
 }
 
 // explain finds out what a refused server is, and returns the words that follow its address.
@@ -66,13 +85,12 @@ func (p *Policy) explain(r *Refusal) string {
 	}
 	addFlag := "add --may-connect " + text.ShellWord(r.To.String())
 	if isContainerEngine(r.To.Socket) {
-		return "probably a container engine. A container cannot be confined: if the program runs in one, add --confine=false, and otherwise " + addFlag
+		return "probably a container engine. A container cannot be confined: if the program runs in one, add --confine=false; if a command only starts a server in one, " + addFlag
 	}
 	c := connectionTo(r.To)
-	if name := p.RealData.DependencyAt(context.Background(), c); name != "" {
+	if name, hasCopies := p.RealData.DependencyAt(context.Background(), c); name != "" {
 		r.isFatal = true
-		return fmt.Sprintf("the original of --dependency %s. Let the program read that variable, and prefer it to .env, or give it {%[1]s.host} and {%[1]s.port}. "+
-			"If it needs something else at that server, %s, but it can then change the original", name, addFlag)
+		return dependencyText(name, hasCopies, r.isOfCommand, addFlag)
 	}
 	shown, isFree := otherserver.Probe(context.Background(), c.Address)
 	r.IsFree = isFree
@@ -99,7 +117,22 @@ func (p *Policy) explain(r *Refusal) string {
 	if isFree {
 		what = "where nothing listens"
 	}
+	if r.isOfCommand {
+		return what + "; to allow it, " + addFlag
+	}
 	return fmt.Sprintf("%s; to allow it, %s; to cause faults at its calls, give the program its address with --dependency NAME=URL", what, addFlag)
+}
+
+func dependencyText(name string, hasCopies, isOfCommand bool, addFlag string) string {
+	who := "the program"
+	if isOfCommand {
+		who = "the command of --setup, --effects or --teardown"
+	}
+	advice := fmt.Sprintf("Let %s read that variable, and prefer it to .env, or give it {%s.host} and {%[2]s.port}. If it needs something else at that server, %s", who, name, addFlag)
+	if !hasCopies {
+		return "the server of --dependency " + name + ", past its proxy. " + advice
+	}
+	return "the original of --dependency " + name + ". " + advice + ", but it can then change the original"
 }
 
 // seemsBroker reports whether the port of an address that could not be asked is one of Kafka's.
@@ -130,7 +163,7 @@ func (p *Policy) list(includes func(*Refusal) bool) []*Refusal {
 	}
 	p.mu.Lock()
 	// One process of the program may have asked for another before that had opened its port.
-	all := lists.Filter(p.refusals, func(r *Refusal) bool { return includes(r) && p.allowed[keyOf(r.To)] == refuse })
+	all := lists.Filter(p.refusals, func(r *Refusal) bool { return includes(r) && !p.allowed[keyOf(r.To)] })
 	p.mu.Unlock()
 	for _, r := range all {
 		<-r.explained
@@ -141,13 +174,21 @@ func (p *Policy) list(includes func(*Refusal) bool) []*Refusal {
 // Refusals returns those of all runs, apart from Err.
 func (p *Policy) Refusals() []*Refusal { return p.list(func(*Refusal) bool { return true }) }
 
-// End returns the texts of the refusals of a run whose gate is closed. Afterwards Err and LastingServers cover that run.
-func (p *Policy) End(run *Run) []string {
+// rejectedWrite is the error of SQLite for a write to a file that it could only open for reading. Such a write makes no system call.
+const rejectedWrite = "attempt to write a readonly database"
+
+// End returns the texts of the refusals of a run that is closed. Afterwards Err covers that run. output is what the run has printed.
+func (p *Policy) End(run *Run, output string) []string {
 	if p == nil {
 		return nil
 	}
-	p.findLasting(run)
-	return Texts(p.list(func(r *Refusal) bool { return slices.Contains(run.refusals, r) }))
+	refusals := p.list(func(r *Refusal) bool { return slices.Contains(run.refusals, r) })
+	for _, r := range refusals {
+		if r.To.File != "" && strings.Contains(output, rejectedWrite) { // the program may go on, but not as it does in production
+			p.stop(&Refusal{To: r.To, Text: "the program has tried to write to SQLite. " + r.Text})
+		}
+	}
+	return Texts(refusals)
 }
 
 // Unusual returns those of the texts of End that no run without faults has.
@@ -167,12 +208,24 @@ func Texts(refusals []*Refusal) (all []string) {
 	return all
 }
 
+// BuildFirst is the advice for a program that has failed after a refusal for which MayBeDownload holds.
+const BuildFirst = "if the command builds the program or downloads something, as go run and mvn do, do that first"
+
+// MayBeDownload reports whether a build tool may have asked for the server. Its proxy may be on loopback.
+func (r *Refusal) MayBeDownload() bool {
+	return r.To.Address.IsValid() && r.Database == "" && !r.IsBroker
+}
+
 // Explain puts the refusals before the error of a run without faults, because they are its most likely cause.
 func (p *Policy) Explain(err error) error {
 	if err == nil || p.Err() != nil {
 		return err
 	}
-	for _, r := range slices.Backward(p.Refusals()) {
+	refusals := p.Refusals()
+	if slices.ContainsFunc(refusals, (*Refusal).MayBeDownload) {
+		err = fmt.Errorf("%s\n%w", BuildFirst, err)
+	}
+	for _, r := range slices.Backward(refusals) {
 		err = fmt.Errorf("%s\n%w", r.Text, err)
 	}
 	return err

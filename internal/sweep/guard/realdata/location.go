@@ -5,6 +5,7 @@ import (
 	"context"
 	"net"
 	"net/netip"
+	"net/url"
 	"regexp"
 	"slices"
 	"strconv"
@@ -159,6 +160,16 @@ func (l location) isAtSocket(socket string) bool {
 	return l.isLocal() && (!hasPort || port == l.port)
 }
 
+// namesSocket reports whether the URL has the path of a unix socket, as in ?socket=/run/db.sock.
+func (l location) namesSocket(path string) bool {
+	return path != "" && (strings.Contains(l.url, path) || strings.Contains(l.url, url.QueryEscape(path)))
+}
+
+// mayBeAt reports whether an entry of --may-connect may lead to the server. It goes by the port, because a host has many names.
+func (l location) mayBeAt(entry string) bool {
+	return strings.HasSuffix(entry, ":"+l.port) || l.isAtSocket(entry)
+}
+
 // server returns the address of the server.
 func (l location) server() string {
 	if l.isSocket() {
@@ -167,7 +178,7 @@ func (l location) server() string {
 	return net.JoinHostPort(cmp.Or(l.host, "localhost"), l.port)
 }
 
-// A Connection is one that the program has opened past all proxies.
+// A Connection is one that the program has opened or asked for, past all proxies.
 type Connection struct {
 	Address netip.AddrPort
 	Socket  string // the path of a unix socket, in place of Address
@@ -187,8 +198,8 @@ func (c Connection) location() location {
 	return location{host: c.Address.Addr().String(), port: c.port()}
 }
 
-// identify finds the product behind a connection that no URL explains. isShared is false if that is no server with data of the program.
-func identify(c Connection) (l location, isShared bool) {
+// identify finds the product behind a connection that no URL explains. hasData is false if that is no server with data of the program.
+func identify(c Connection) (l location, hasData bool) {
 	l = c.location()
 	if c.Socket != "" {
 		l.product = cmp.Or(bySocket(c.Socket), byProcess(c.Process))

@@ -31,10 +31,7 @@ const (
 	Teardown     = "teardown"
 	Bypass       = "bypass"
 	Outside      = "outside-clone"
-	NoCopy       = "no-copy"
-	RealData     = "real-data"
 	Refused      = "refused"
-	CopyOff      = "copy-off"
 	NoRecord     = "no-record"
 	Twice        = "twice"
 	NewTopic     = "new-topic"
@@ -64,22 +61,19 @@ const (
 	Unproven       = "unproven" // see judge.Problem
 
 	OriginalChanged = "original-changed"
-	UnixSocket      = "unix-socket"
-	SetupServer     = "setup-server"
 )
 
 // IsAboutRealData reports whether a note says that the program reaches something outside the sweep, or has tried to.
 func (n Note) IsAboutRealData() bool {
-	return slices.Contains([]string{Bypass, Outside, NoCopy, RealData, CopyOff, OriginalChanged, UnixSocket, SetupServer}, n.Name)
+	return slices.Contains([]string{Bypass, Outside, OriginalChanged}, n.Name)
 }
 
 // Names lists the notes that can be forbidden.
 var Names = []string{
 	Unserved, UnknownTopic, EmptyTopic, Uncommitted, Blocked, Stale, Teardown, Bypass, Twice, NewTopic, Undecided,
 	Repeated, GivenUp, StillFailing, Idle, FailingCall, Moved, Doubled, Registry, Outside,
-	NoEffect, NoConfirmation, Differs, Background, Expired, NoCopy, NoRecord, Sigterm, Rebalance, Order,
-	RealData, SharedKey, Resent, TopicOrder, Keys, CopyOff, Refused, LowCommit, OriginalChanged, UnixSocket, SetupServer,
-	AnyBlock, Unproven,
+	NoEffect, NoConfirmation, Differs, Background, Expired, NoRecord, Sigterm, Rebalance, Order,
+	SharedKey, Resent, TopicOrder, Keys, Refused, LowCommit, OriginalChanged, AnyBlock, Unproven,
 }
 
 // WithoutFaults returns what the user should know about two runs without faults.

@@ -60,9 +60,8 @@ type Program struct {
 
 	guessedLogins map[string]guessedLogin // by dependency, see Resolve
 
-	Confine        bool     // the program reaches only the servers of its run
-	MayConnect     []string // and these: HOST:PORT, or the path of a unix socket
-	ConfineSockets bool     // Confine also refuses the unix sockets that are not known to be safe
+	Confine    bool     // the program reaches only the servers of its run, and changes no SQLite file of the user
+	MayConnect []string // and these: HOST:PORT, or the path of a unix socket
 
 	AllowForeignWrites bool     // a run may write to data that has no copy: foreign tables, and other databases
 	Copies             []string // the dependencies that are copied in any case
@@ -86,6 +85,9 @@ func (p *Program) Managed() bool {
 
 // MayServe reports whether the program is first run as a service.
 func (p *Program) MayServe() bool { return p.isService() || len(p.Inputs) > 0 }
+
+// RepeatsWork reports whether a single run gives the program input or dependencies of its own. Otherwise it runs the program as the user would.
+func (p *Program) RepeatsWork() bool { return len(p.Inputs)+len(p.Dependencies) > 0 }
 
 // isService reports whether the user has said that the program does not end by itself.
 func (p *Program) isService() bool { return p.Service || len(p.Processes) > 0 || p.Requests != "" }

@@ -1,10 +1,8 @@
 package spec
 
 import (
-	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -12,36 +10,42 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency/originals"
 	"github.com/fencepostmq/fencepost/internal/sweep/guard/confine"
 	"github.com/fencepostmq/fencepost/internal/sweep/guard/realdata"
-	"github.com/fencepostmq/fencepost/internal/sweep/program/process"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
-// WatchRealData sets RealData and Policy. Call it after Open.
-func (s *Spec) WatchRealData(warn func(string), hold func()) {
+// GuardRealData sets RealData and Policy. Call it after Open.
+func (s *Spec) GuardRealData(warn func(string)) {
 	p := realdata.Program{
-		Dir: s.Dir, HasSetup: s.Setup != "", HasEffects: s.Effects != "", HasCalls: len(s.Calls) > 0, Warn: warn, Hold: hold,
-		Commands: s.Setup + "\n" + s.Effects, Listening: process.ListeningPorts, Closed: process.ClosedConnections,
-		IsConfined: s.Confine, MayConnect: s.MayConnect,
+		Dir: s.Dir, HasEffects: s.Effects != "", HasCalls: len(s.Calls) > 0,
 		Env: slices.Concat(s.FileEnv, s.Env, assignmentsIn(s.Processes), assignmentsIn([]string{"program=" + strings.Join(s.Command, " ")})),
 	}
 	for _, server := range s.Servers {
 		p.Servers = append(p.Servers, server)
 	}
-	s.RealData = realdata.Begin(p)
-	if s.Confine {
-		s.Policy = &confine.Policy{MayConnect: s.MayConnect, ConfinesSockets: s.ConfineSockets, HasFixedBroker: s.Listen != "", RealData: s.RealData, Notice: warn}
+	s.RealData = realdata.NewIndex(p)
+	if !s.Confine {
+		return
 	}
-	if s.Confine && len(s.MayConnect) > 0 {
+	s.Policy = &confine.Policy{MayConnect: s.MayConnect, Files: s.sqliteFiles(), HasFixedBroker: s.Listen != "", RealData: s.RealData, Notice: warn}
+	if len(s.MayConnect) > 0 {
 		warn("each run repeats the program's calls to " + text.Printable(text.JoinAnd(s.MayConnect)) + ", which --may-connect allows")
 	}
-	for _, warning := range s.RealData.ReachableOriginals() {
+	for _, warning := range s.Policy.ReachableOriginals() {
 		warn(warning)
 	}
 }
 
-// WatchOriginals sets Originals. Call it after Open, and before the first run.
+// sqliteFiles returns the databases in the program's folder, and those that a variable or an argument names.
+func (s *Spec) sqliteFiles() []string {
+	return originals.FindSQLite(s.Dir, slices.Concat(s.RealData.Paths(), s.Command)...)
+}
+
+// WatchOriginals sets Originals. Call it after GuardRealData, and before the first run.
 func (s *Spec) WatchOriginals(ctx context.Context, warn func(string)) {
-	all := []originals.Source{originals.SQLiteFiles(s.Dir)}
+	var all []originals.Source
+	if !s.Confine { // otherwise only another process can change them
+		all = append(all, originals.SQLiteFiles(s.sqliteFiles()))
+	}
 	for _, server := range s.Servers {
 		if source, ok := server.Original(); ok {
 			all = append(all, source)
@@ -51,20 +55,18 @@ func (s *Spec) WatchOriginals(ctx context.Context, warn func(string)) {
 }
 
 // checkConfinement returns an error if the program has to be confined, and cannot be.
-func (s *Spec) checkConfinement() (err error) {
+func (s *Spec) checkConfinement() error {
 	if !s.Confine {
 		return nil
 	}
-	for _, m := range s.Members {
-		err = cmp.Or(err, confine.Check(m.Args))
-	}
 	if s.Signal != "" {
-		err = errors.New("a service with --signal is no child of the command")
+		return confine.Impossible(errors.New("a service with --signal is no child of the command"))
 	}
-	if err != nil {
-		return fmt.Errorf("--confine is not possible, because %w. To let the program reach any server, add --confine=false", err)
+	var commands [][]string
+	for _, m := range s.Members {
+		commands = append(commands, m.Args)
 	}
-	return nil
+	return confine.Check(commands...)
 }
 
 // HasOnlyCopies reports whether each run has its own copy of all databases that the sweep knows of.
@@ -73,5 +75,9 @@ func (s *Spec) HasOnlyCopies() bool {
 		return false // these commands work on something that the sweep does not copy
 	}
 	isShared := func(d *dependency.Server) bool { return !d.HasCopies() && d.Kind() != dependency.HTTP }
-	return !slices.ContainsFunc(s.Servers, isShared) && len(s.RealData.Warnings()) == 0
+	if slices.ContainsFunc(s.Servers, isShared) {
+		return false
+	}
+	isKeptOut := s.Confine && len(s.MayConnect) == 0
+	return isKeptOut || !s.RealData.NamesSharedDatabase()
 }

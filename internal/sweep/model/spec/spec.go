@@ -53,8 +53,8 @@ type Spec struct {
 	WarnOfNearMisses func(find func() []string) // calls find only in the first run
 	Brokers          *otherserver.Brokers       // that the runs have found so far
 	TableSecrets     *text.SecretSet            // the same
-	RealData         *realdata.Watch            // nil in a single run
-	Originals        *originals.Watch           // the same
+	RealData         *realdata.Index            // see GuardRealData
+	Originals        *originals.Watch           // nil in a plain single run
 	Policy           *confine.Policy            // nil without Confine
 }
 

@@ -49,15 +49,23 @@ func TestTimeoutBeginsAtAdmission(t *testing.T) {
 		r, ctx := New(t.Context(), 1, nil)
 		run := slowRun(func() {}, io.EOF)
 		r.Begin(ctx, run)
-		var left time.Duration
-		run.Timeout, run.At.AwaitHold = time.Second, func(ctx context.Context) {
-			deadline, _ := ctx.Deadline()
-			left = time.Until(deadline)
-		}
-		if _, err := r.Play(ctx, run); left != time.Second {
-			t.Errorf("the second run has %v left at its start, and ends with %v", left, err)
+		first, parent := time.Now(), &limitedContext{Context: ctx}
+		run.Timeout = time.Second
+		if _, err := r.Play(parent, run); parent.limitedAt.Sub(first) != time.Minute {
+			t.Errorf("the timeout of the second run begins after %v, and the run ends with %v", parent.limitedAt.Sub(first), err)
 		}
 	})
+}
+
+// A limitedContext notices when a context with a timeout is derived from it, because that asks for its deadline.
+type limitedContext struct {
+	context.Context
+	limitedAt time.Time
+}
+
+func (c *limitedContext) Deadline() (time.Time, bool) {
+	c.limitedAt = time.Now()
+	return c.Context.Deadline()
 }
 
 func TestFatalError(t *testing.T) {

@@ -10,7 +10,7 @@ import (
 
 // This file keeps the program out of the user's databases.
 
-// protect completes the environment of an instance. Each variable with the URL of a database gets the proxy's, also one of
+// protect completes the environment of an instance, or of the other commands. Each variable with the URL of a database gets the proxy's, also one of
 // this process. Most drivers of PostgreSQL give their sessions the name in PGAPPNAME, by which those past the proxy are known.
 func (v *Variables) protect(env []string, instance int) []string {
 	values := valuesOf(env)
@@ -22,7 +22,7 @@ func (v *Variables) protect(env []string, instance int) []string {
 		server := p.Calls.Server()
 		for name, value := range values {
 			if server.Spec().HasURL(value) {
-				env = append(env, name+"="+p.Calls.Vars(instance)[p.name])
+				env = append(env, name+"="+p.vars(instance)[p.name])
 			}
 		}
 		if values["PGAPPNAME"] == "" && p.Kind.IsDatabase() {
@@ -35,7 +35,6 @@ func (v *Variables) protect(env []string, instance int) []string {
 // A connected is a Process whose connections are known, as those of a process.Group are.
 type connected interface {
 	Connections(remote []netip.AddrPort) (ports []uint16, paths []string)
-	Sockets() []string
 }
 
 // connections returns those of all instances. Any goroutine may call it.

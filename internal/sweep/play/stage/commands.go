@@ -10,6 +10,7 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/ports"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare/phrase"
+	"github.com/fencepostmq/fencepost/internal/sweep/guard/confine"
 	"github.com/fencepostmq/fencepost/internal/sweep/program/logs"
 	"github.com/fencepostmq/fencepost/internal/sweep/program/process"
 )
@@ -21,14 +22,14 @@ type Commands struct {
 	status  *Status
 	config  *Config
 	machine Machine
-	gate    *process.Gate // of the program; nil unless it is confined
+	gates   *confine.Run // has none unless the run is confined
 	output  process.Tail
 	log     logs.Collector // of the program alone
 	helpers []Process      // of Setup and the like, whose children live until the run ends
 }
 
 func newCommands(s *Status, c *Config, k *Kafka) *Commands {
-	return &Commands{status: s, config: c, machine: machineOf(k.Broker), Variables: &Variables{status: s, config: c, kafka: k, dependencies: []Dependency{k}, ports: map[string]int{}}}
+	return &Commands{status: s, config: c, gates: new(confine.Run), machine: machineOf(k.Broker), Variables: &Variables{status: s, config: c, kafka: k, dependencies: []Dependency{k}, ports: map[string]int{}}}
 }
 
 func (c *Commands) prepare() {
@@ -57,13 +58,20 @@ func (c *Commands) command(args []string, instance int, own map[string]string) p
 	}
 }
 
+// confined returns the command of Setup, Effects or Teardown.
+func (c *Commands) confined(line string) process.Command {
+	cmd := c.command(process.Shell(line), 0, nil)
+	cmd.Gate = c.gates.Commands
+	return cmd
+}
+
 // program returns the commands of an instance, after it has written the templates for that.
 func (c *Commands) program(in *Instance) (all []process.Command) {
 	c.writeTemplates(in.Number)
 	now := func() float64 { return in.kafka.Trace.Seconds(time.Now()) }
 	for _, m := range in.members {
 		cmd := c.command(m.Args, in.Number, nil)
-		cmd.Gate = c.gate
+		cmd.Gate = c.gates.Program
 		if m.Name != "" {
 			labelled := &labelWriter{to: io.MultiWriter(&c.output, &in.output, &in.log), label: m.Name + " | "}
 			output := io.MultiWriter(labelled, c.log.Stream(m.Name, now))
@@ -91,12 +99,17 @@ func (c *Commands) writeTemplates(instance int) {
 	}
 }
 
-// Start starts a command line, whose children live until the run ends. It returns nil if the run has failed.
-func (c *Commands) Start(line string) Process {
+// Disturb starts the command line of that flag, which is not confined. It returns nil if the run has failed.
+func (c *Commands) Disturb(line string) Process {
+	return c.start(c.command(process.Shell(line), 0, nil))
+}
+
+// start starts a command whose children live until the run ends. It returns nil if the run has failed.
+func (c *Commands) start(cmd process.Command) Process {
 	if c.status.Err() != nil {
 		return nil
 	}
-	g, err := c.machine.Start(c.command(process.Shell(line), 0, nil))
+	g, err := c.machine.Start(cmd)
 	if c.status.Fail(err); err == nil {
 		c.helpers = append(c.helpers, g)
 	}
@@ -123,7 +136,7 @@ func (c *Commands) setUp() {
 		return
 	}
 	c.writeTemplates(0)
-	if g := c.Start(c.config.Setup); g != nil {
+	if g := c.start(c.confined(c.config.Setup)); g != nil {
 		c.status.SleepUntil(c.config.Timeout, g.Exited(), nil)
 		c.Check("--setup", g)
 	}
@@ -153,7 +166,7 @@ func (c *Commands) tearDown() error {
 	if c.config.Teardown == "" || c.Variables.dir == "" {
 		return nil
 	}
-	return c.finish("--teardown", c.command(process.Shell(c.config.Teardown), 0, nil), commandTimeout)
+	return c.finish("--teardown", c.confined(c.config.Teardown), commandTimeout)
 }
 
 // signalCommand returns a function that runs Signal for an instance, or nil if there is no such command. Any goroutine may call it.
@@ -188,7 +201,7 @@ func (c *Commands) close() {
 	} else {
 		process.LeaveTagged(runTag(c.config.Name))
 	}
-	c.gate.Close()
+	c.gates.Close()
 	for _, port := range c.Variables.ports {
 		ports.Release(port)
 	}

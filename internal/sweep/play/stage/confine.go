@@ -4,36 +4,61 @@ import (
 	"fmt"
 	"net/url"
 	"slices"
+	"sync"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/guard/confine"
-	"github.com/fencepostmq/fencepost/internal/sweep/program/process"
 )
 
-// openGate confines the processes of the program. The user's other commands stay free, because a server of Setup may outlive the gate.
-func (s *Stage) openGate() {
-	policy, c := s.config.Policy, s.Commands
-	if policy == nil {
+// confine opens the gates for the program, and for Setup, Effects and Teardown. Disturb stays free, because its job is to act on a real server.
+func (s *Stage) confine() {
+	c := s.config
+	if c.Policy == nil {
 		return
 	}
-	s.Confined = &confine.Run{Dir: c.Variables.dir, WithoutFaults: s.config.WithoutFaults, Addresses: s.ownAddresses}
-	gate, err := process.OpenGate(runTag(s.config.Name), func(gate *process.Gate, to process.Destination) bool { return policy.Allows(s.Confined, gate, to) })
-	s.Fail(err)
-	c.gate = gate
+	s.own.add(slices.Concat(s.Kafka.Server.Listeners()...)...)
+	s.own.add(s.Kafka.Broker.HTTPAddr())
+	if registry, err := url.Parse(s.Kafka.Broker.RegistryURL()); err == nil {
+		s.own.add(registry.Host)
+	}
+	*s.Confined = confine.Run{
+		Tag: runTag(c.Name), Dir: s.Commands.Variables.dir, Addresses: s.ownAddresses,
+		HasCommands: c.hasCommands(), WithoutFaults: c.WithoutFaults,
+	}
+	s.Fail(c.Policy.Open(s.Confined))
+}
+
+func (c *Config) hasCommands() bool { return c.Setup+c.Effects+c.Teardown != "" }
+
+// allow lets the run reach a proxy, and its copy.
+func (s *Stage) allow(p *Proxy) {
+	own, _ := p.Calls.Addresses()
+	for _, address := range own {
+		s.own.add(address.String())
+	}
+	s.own.add(p.Calls.CommandAddress())
+}
+
+// An addressList is safe for concurrent use, because a server of Setup may connect while further proxies start.
+type addressList struct {
+	mu  sync.Mutex
+	all []string
+}
+
+func (l *addressList) add(addresses ...string) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.all = append(l.all, addresses...)
+}
+
+func (l *addressList) list() []string {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return slices.Clone(l.all)
 }
 
 // ownAddresses returns those of the run's servers and of its {port}s. Any goroutine may call it.
 func (s *Stage) ownAddresses() []string {
-	all := append(slices.Concat(s.Kafka.Server.Listeners()...), s.Kafka.Broker.HTTPAddr())
-	if registry, err := url.Parse(s.Kafka.Broker.RegistryURL()); err == nil {
-		all = append(all, registry.Host)
-	}
-	for _, p := range s.Proxies {
-		own, _ := p.Calls.Addresses()
-		for _, address := range own {
-			all = append(all, address.String())
-		}
-	}
-	v := s.Commands.Variables
+	all, v := s.own.list(), s.Commands.Variables
 	v.portsMu.Lock()
 	defer v.portsMu.Unlock()
 	for _, port := range v.ports {

@@ -153,7 +153,7 @@ func (c *Commands) readEffects(ctx context.Context) (Effects, error) {
 	limited, exceeded := context.WithCancel(ctx)
 	defer exceeded()
 	stdout, stderr := &limitedBuffer{limit: maxEffects, exceeded: exceeded}, &process.Tail{}
-	cmd := c.command(process.Shell(c.config.Effects), 0, nil)
+	cmd := c.confined(c.config.Effects)
 	cmd.Stdout, cmd.Stderr = stdout, stderr
 	switch code, err := c.machine.Run(limited, cmd); {
 	case err != nil:

@@ -56,6 +56,7 @@ func (s *Stage) startProxy(server *dependency.Server) (*Proxy, error) {
 		Carries:     s.valuesCarry,
 		IsOfInput:   func(values [][]byte) bool { return s.filter.isOfInput(recordOf(values)) },
 		SkipTable:   func(name string) bool { return p.ignores(p.prefix + name) },
+		HasCommands: c.hasCommands(),
 		ThinsCalls:  c.ThinsCalls,
 		Connections: s.connections,
 		Listen:      s.Commands.machine.Listen,
@@ -125,14 +126,21 @@ func (p *Proxy) Failed() []recording.FailedCall {
 // Name implements Dependency.
 func (p *Proxy) Name() string { return p.name }
 
+func (p *Proxy) vars(instance int) map[string]string {
+	if instance == 0 {
+		return p.Calls.CommandVars()
+	}
+	return p.Calls.Vars(instance)
+}
+
 // Env implements Dependency.
 func (p *Proxy) Env(instance int) []string {
-	return []string{p.name + "=" + p.Calls.Vars(instance)[p.name]}
+	return []string{p.name + "=" + p.vars(instance)[p.name]}
 }
 
 // Placeholders implements Dependency.
 func (p *Proxy) Placeholders(instance int) map[string]string {
-	vars := p.Calls.Vars(instance)
+	vars := p.vars(instance)
 	if p.name == spec.RegistryVariable {
 		return map[string]string{p.name: vars[p.name], "registry": vars[p.name]}
 	}

@@ -9,7 +9,6 @@ import (
 	"errors"
 	"io"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
@@ -78,14 +77,12 @@ type Stage struct {
 	Commands  *Commands
 	Input     *Feeder
 	Outputs   *Reader
-	Confined  *confine.Run // nil without a Policy
+	Confined  *confine.Run // has no gates without a Policy
 
 	filter inputFilter
 	config *Config
 	copies [][]*Instance // of each process
-
-	hasSeenOwn bool           // see SeesConnections
-	watching   sync.WaitGroup // see WatchClosely
+	own    addressList   // of the broker and the proxies
 }
 
 // errCompaction is why a run that reads its outputs back does not compact. The records that it removes would count as lost, and it would hide duplicates.
@@ -112,6 +109,7 @@ func Open(ctx context.Context, c *Config) (*Stage, error) {
 		s.Kafka.Trace.KeepActs(s.batchCarries)
 	}
 	s.Commands = newCommands(s.Status, c, s.Kafka)
+	s.Confined = s.Commands.gates
 	for _, in := range s.Instances {
 		in.connect(s)
 	}
@@ -122,6 +120,7 @@ func Open(ctx context.Context, c *Config) (*Stage, error) {
 	}
 	s.Fail(s.alarm())
 	s.Commands.prepare()
+	s.confine()
 	s.Commands.Variables.announceServers()
 	s.Input.createTopics()
 	s.startProxies(false)
@@ -129,7 +128,6 @@ func Open(ctx context.Context, c *Config) (*Stage, error) {
 	s.protectClones()
 	s.startProxies(true)
 	s.RaiseSequences()
-	s.openGate()
 	return s, nil
 }
 
@@ -147,6 +145,7 @@ func (s *Stage) startProxies(ofSetup bool) {
 		p, err := s.startProxy(server)
 		if s.Fail(err); err == nil {
 			s.Proxies = append(s.Proxies, p)
+			s.allow(p)
 			s.Commands.Variables.dependencies = append(s.Commands.Variables.dependencies, p)
 			s.Outputs.watch(p)
 		}
@@ -190,7 +189,6 @@ func (s *Stage) Marks() (marks []int) {
 // is that of Teardown.
 func (s *Stage) Close() error {
 	s.cancel()
-	s.watching.Wait()
 	for _, in := range s.Instances {
 		in.close()
 	}

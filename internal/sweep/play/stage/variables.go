@@ -150,9 +150,6 @@ func (v *Variables) Env(instance int) (env []string) {
 			env = append(env, entry)
 		}
 	}
-	if instance == 0 {
-		return env
-	}
 	return v.protect(env, instance)
 }
 

@@ -58,8 +58,6 @@ const (
 	PortsInterval      = 100 * time.Millisecond // at its ports, for which the kernel needs milliseconds
 	SampleInterval     = 100 * time.Millisecond // at its connections without faults
 	CellSampleInterval = 500 * time.Millisecond // and in a cell
-	CloseInterval      = time.Millisecond       // and for CloseWatch after the first input without faults
-	CloseWatch         = 500 * time.Millisecond
 )
 
 const (

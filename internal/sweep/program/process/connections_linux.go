@@ -24,19 +24,12 @@ func connections(t *tree, remote []netip.AddrPort) (ports []uint16, paths []stri
 
 // serverPaths returns the path of each unix socket to which one of some sockets is connected.
 func serverPaths(inodes map[string]bool) (paths []string) {
-	all, _ := readUnixSockets()
-	for _, s := range all { // the server's end has the path
+	for _, s := range readUnixSockets() { // the server's end has the path
 		if s.path != "" && inodes[s.peer] {
 			paths = append(paths, s.path)
 		}
 	}
 	return paths
-}
-
-// HidesUnixSockets reports whether Linux shows the TCP connections of a program, and not its unix sockets.
-func HidesUnixSockets() bool {
-	_, ok := readUnixSockets()
-	return !ok
 }
 
 // eachSocket calls f with the inode and the link of each open socket of a process.

@@ -13,6 +13,9 @@ type Destination struct {
 	Unreadable string         // why the address is not known, as a clause
 }
 
+// IsServer reports whether the destination is a known address.
+func (d Destination) IsServer() bool { return d.Address.IsValid() || d.Socket != "" }
+
 func (d Destination) String() string {
 	if d.Address.IsValid() {
 		return d.Address.String()

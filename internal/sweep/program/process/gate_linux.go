@@ -148,7 +148,7 @@ func ProbeGate() error {
 		return err
 	})
 	if !errors.Is(err, unix.ENOTDIR) {
-		return errors.New("it needs Linux 5.5, and the system call process_vm_readv")
+		return errors.New("that needs Linux 5.5, and the system call process_vm_readv")
 	}
 	return nil
 }

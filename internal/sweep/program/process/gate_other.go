@@ -11,7 +11,7 @@ import (
 type Gate struct{}
 
 // ProbeGate returns why this system has no gate.
-func ProbeGate() error { return errors.New("it needs Linux") }
+func ProbeGate() error { return errors.New("that needs Linux") }
 
 // OpenGate fails.
 func OpenGate(string, []string, func(*Gate, Destination) bool) (*Gate, error) {

@@ -20,7 +20,6 @@ type sockets struct {
 	known     map[string]bool // inodes of open sockets that need no second look
 	listening map[uint16]bool // ports on which the tree has listened
 	remote    map[netip.AddrPort]bool
-	servers   map[string]bool // the paths of unix sockets
 }
 
 func (s *sockets) peers(t *tree) []netip.AddrPort {
@@ -28,31 +27,12 @@ func (s *sockets) peers(t *tree) []netip.AddrPort {
 	defer s.mu.Unlock()
 	if s.remote == nil {
 		s.listening, s.remote = make(map[uint16]bool), make(map[netip.AddrPort]bool)
-		s.servers = make(map[string]bool)
 	}
-	tcp, others := s.newSockets(t.members())
+	tcp := s.newSockets(t.members())
 	if len(tcp) > 0 { // the kernel walks its whole table
 		s.record(tcp, readTCPSockets())
 	}
-	if len(others) > 0 {
-		s.recordServers(others)
-	}
 	return slices.SortedFunc(maps.Keys(s.remote), netip.AddrPort.Compare)
-}
-
-func (s *sockets) recordServers(inodes map[string]bool) {
-	for _, path := range serverPaths(inodes) {
-		if len(s.servers) < maxPeers {
-			s.servers[path] = true
-		}
-	}
-}
-
-// paths returns what the calls of peers have found.
-func (s *sockets) paths() []string {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return slices.Sorted(maps.Keys(s.servers))
 }
 
 // ListeningPorts returns the TCP ports at which any process listens. Only Linux knows them.
@@ -75,7 +55,7 @@ func (s *sockets) listens(t *tree) int {
 
 // localAddresses returns the own address of each TCP socket that a tree has open.
 func localAddresses(t *tree) (all []netip.AddrPort) {
-	inodes, _ := new(sockets).newSockets(t.members())
+	inodes := new(sockets).newSockets(t.members())
 	for _, c := range readTCPSockets() {
 		if inodes[c.inode] {
 			all = append(all, c.local)
@@ -84,23 +64,20 @@ func localAddresses(t *tree) (all []netip.AddrPort) {
 	return all
 }
 
-// newSockets returns the inodes of the open sockets that are not known, and forgets those that were closed.
-func (s *sockets) newSockets(all []member) (tcp, others map[string]bool) {
-	known, tcp, others := make(map[string]bool), make(map[string]bool), make(map[string]bool)
+// newSockets returns the inodes of the open TCP sockets that are not known, and forgets those that were closed.
+func (s *sockets) newSockets(all []member) map[string]bool {
+	known, tcp := make(map[string]bool), make(map[string]bool)
 	for _, m := range all {
 		eachSocket(m, func(inode, link string) {
-			switch {
-			case s.known[inode]:
-				known[inode] = true
-			case mayBeTCP(link):
+			if !s.known[inode] && mayBeTCP(link) {
 				tcp[inode] = true
-			default:
-				known[inode], others[inode] = true, true
+			} else {
+				known[inode] = true
 			}
 		})
 	}
 	s.known = known
-	return tcp, others
+	return tcp
 }
 
 func mayBeTCP(path string) bool {

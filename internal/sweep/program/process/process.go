@@ -245,9 +245,6 @@ func (g *Group) Usage() (u Usage, known bool) {
 // themselves. Only Linux knows them.
 func (g *Group) Peers() []netip.AddrPort { return g.sockets.peers(&g.tree) }
 
-// Sockets returns the sorted paths of the unix sockets to which the group was connected at some call of Peers.
-func (g *Group) Sockets() []string { return g.sockets.paths() }
-
 // Listens returns on how many TCP ports the group has listened, at this call or an earlier one of it or of Peers. Only Linux knows them.
 func (g *Group) Listens() int { return g.sockets.listens(&g.tree) }
 

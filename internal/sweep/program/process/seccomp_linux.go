@@ -55,7 +55,7 @@ func newFilter(guardsFiles bool) []unix.SockFilter {
 // installFilter applies to this thread and to its later children.
 func installFilter(guardsFiles bool) (listener, error) {
 	if architecture == 0 {
-		return 0, errors.New("it needs amd64 or arm64")
+		return 0, errors.New("that needs amd64 or arm64")
 	}
 	filter := newFilter(guardsFiles)
 	program := &unix.SockFprog{Len: uint16(len(filter)), Filter: &filter[0]}

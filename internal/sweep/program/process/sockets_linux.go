@@ -57,16 +57,6 @@ func readTCPSockets() []connection {
 	return procConnections()
 }
 
-// ClosedConnections returns the local and the remote port of each TCP connection in TIME_WAIT. Only Linux knows them.
-func ClosedConnections() map[[2]uint16]bool {
-	all, _ := diagConnections(1 << stateTimeWait)
-	ports := make(map[[2]uint16]bool, len(all))
-	for _, c := range all {
-		ports[[2]uint16{c.local.Port(), c.remote.Port()}] = true
-	}
-	return ports
-}
-
 func procConnections() []connection {
 	return slices.Concat(readConnections("/proc/net/tcp"), readConnections("/proc/net/tcp6"))
 }
@@ -153,15 +143,15 @@ type unixDiagRequest struct {
 	_      [2]uint32 // cookie
 }
 
-// readUnixSockets returns the connected unix sockets, and reports whether the kernel lists them. /proc/net/unix has no peers.
-func readUnixSockets() (all []unixSocket, ok bool) {
+// readUnixSockets returns the connected unix sockets. /proc/net/unix has no peers.
+func readUnixSockets() (all []unixSocket) {
 	request := unixDiagRequest{family: unix.AF_UNIX, states: 1 << stateEstablished, show: diagShowName | diagShowPeer}
-	ok = dumpSockets(unix.SOCK_DIAG_BY_FAMILY, request, func(message []byte) {
+	dumpSockets(unix.SOCK_DIAG_BY_FAMILY, request, func(message []byte) {
 		if len(message) >= diagMessageSize {
 			all = append(all, parseUnixSocket(message[diagMessageSize:]))
 		}
 	})
-	return all, ok
+	return all
 }
 
 // parseUnixSocket reads attributes, each with its size and its type. They are padded to four bytes.

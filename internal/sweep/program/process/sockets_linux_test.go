@@ -17,7 +17,7 @@ func TestUnixSockets(t *testing.T) {
 	}
 	defer l.Close()
 	isConnected := func() bool {
-		all, _ := readUnixSockets()
+		all := readUnixSockets()
 		return slices.ContainsFunc(all, func(s unixSocket) bool { return s.path == path && s.peer != "" })
 	}
 	if isConnected() {

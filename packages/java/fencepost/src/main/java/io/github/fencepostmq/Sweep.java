@@ -152,14 +152,14 @@ public final class Sweep {
     return flags("--require-copy=" + variable);
   }
 
-  /** Refuses the program's connections to all servers but those of its run. It needs Linux. */
+  /** Confines the program to the servers of its run, even with FENCEPOST_CONFINE=false. It needs Linux. */
   public Sweep confine() {
     return flags("--confine");
   }
 
-  /** Refuses a confined program unknown unix sockets, too. */
-  public Sweep confineSockets() {
-    return flags("--confine-sockets");
+  /** Lets the program reach any server, and change any file. */
+  public Sweep unconfined() {
+    return flags("--confine=false");
   }
 
   /** Lets a confined program also reach HOST:PORT, or the path of a unix socket. */
