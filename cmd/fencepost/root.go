@@ -258,7 +258,7 @@ func (s session) secrets(v fencepost.Verdict) *text.Redactor {
 	for _, group := range v.Groups {
 		names = append(names, group.Name)
 	}
-	if s.program != nil && s.program.Secrets() != nil {
+	if s.program != nil {
 		return s.program.Secrets().Names(names...)
 	}
 	o := s.flags.addTo(s.flags.program.Options)

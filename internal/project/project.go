@@ -192,8 +192,12 @@ func (p *Project) setVariable(name, value, why string) {
 }
 
 // chooseCommand comes last, because other choices put placeholders into the arguments.
-func (p *Project) chooseCommand() {
-	shown := p.Program.Redactor().RedactCommand(p.Program.Command)
+func (p *Project) chooseCommand(start *sweep.Start) {
+	secrets := p.Program.Redactor().Names(p.Inputs...).Names(p.learned.topics...)
+	if start != nil {
+		secrets = secrets.Names(start.Names...)
+	}
+	shown := secrets.RedactCommand(p.Program.Command)
 	if p.mustAvoidShell() && slices.Equal(shown, p.Program.Command) { // only a shell can fill in a secret
 		p.commandList = shown
 	}
@@ -283,7 +287,7 @@ func (p *Project) findAPIs() {
 
 // Learn adds what a start of the program has shown. start is nil if there was none.
 func (p *Project) Learn(start *sweep.Start) {
-	defer p.chooseCommand()
+	defer p.chooseCommand(start)
 	if start != nil {
 		p.learnRefusals(start)
 	}

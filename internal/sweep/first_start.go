@@ -25,6 +25,7 @@ type Start struct {
 	HasConnected bool           // to the broker
 	Reads, Asks  []string       // the topics that it has fetched from, and those that it has asked for
 	Partitions   map[string]int // by topic: how many it has asked for, when it tried to create the topic
+	Names        []string       // of all topics, groups and tables that it has met
 	Listens      int            // at so many ports
 	NewPorts     []uint16       // that this machine has opened meanwhile
 	UsualBroker  string         // the usual address of Kafka, if its output has that
@@ -84,6 +85,6 @@ func StartOnce(ctx context.Context, o Options, warn func(string)) (*Start, error
 	start.HasConnected, start.Reads, start.Asks, start.Listens = habits.Broker || len(r.Survey.Unknown) > 0, habits.Topics, r.Survey.Unknown, habits.Ports
 	start.HasExited, start.Output = r.Ending == recording.Exited || r.Ending == recording.Crashing, s.redact(r.Output)
 	start.UsualBroker, start.ExitCode = otherserver.UsualAddress().FindString(r.Output), r.ExitCode
-	start.Partitions = r.Survey.Partitions
+	start.Partitions, start.Names = r.Survey.Partitions, s.spec.TableSecrets.Names()
 	return start, nil
 }

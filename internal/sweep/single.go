@@ -69,12 +69,11 @@ func Single(ctx context.Context, o Options, start func(stage.Launch) (play.Broke
 	}
 	s.explainRefusals(r.ExitCode != 0)
 	single := &result.SingleResult{ExitCode: r.ExitCode, Restarts: r.Restarts, Input: s.spec.Input.Len()}
-	if single.Input == 0 || ctx.Err() != nil {
-		return single, nil
+	if single.Input > 0 && ctx.Err() == nil {
+		err = s.judgeSingle(s.ctx, r, single)
 	}
-	err = s.judgeSingle(s.ctx, r, single)
 	single.Redact(s.secrets())
-	return single, err
+	return single, s.redacted(err)
 }
 
 // explainRefusals names those that were no news when they happened.
