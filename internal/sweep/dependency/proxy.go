@@ -24,9 +24,7 @@ type Run struct {
 	Expand      func(string) string    // replaces the placeholders in the URL
 	IsInputWord func(word string) bool // such words are not part of a shape
 	SkipTable   func(name string) bool // Tables does not read these
-	// ChooseName returns one of the two names of a table of Redis, see rediscopy.Server.Tables. It may be nil.
-	ChooseName func(name, former string) string
-	Observe    func(Call) // gets each call that has ended or was cut, from any goroutine
+	Observe     func(Call)             // gets each call that has ended or was cut, from any goroutine
 	// HasCommands opens a port for the commands around the run, see Proxy.CommandVars.
 	HasCommands bool
 	// ThinsCalls saves memory in a run that asks only which shapes an instance has called, and not how often.
