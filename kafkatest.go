@@ -31,6 +31,7 @@ const (
 	ExactlyOnce        = kafkatest.ExactlyOnce
 	AtLeastOnce        = kafkatest.AtLeastOnce
 	Pending            = kafkatest.Pending
+	Undecided          = kafkatest.Undecided
 	NotExactlyOnce     = kafkatest.NotExactlyOnce
 	DefaultVerdictWait = kafkatest.DefaultVerdictWait
 	ConnectionOverhead = kafkatest.ConnectionOverhead

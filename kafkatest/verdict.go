@@ -11,7 +11,7 @@ import (
 // Verdict reports for each topic whether its records were written exactly once. Its method String
 // formats it as text, and State.Passed reports whether it passes.
 //
-//	State                            // the worst of all topics: ExactlyOnce, AtLeastOnce, Pending or NotExactlyOnce
+//	State                            // the worst of all topics: ExactlyOnce, AtLeastOnce, Undecided, Pending or NotExactlyOnce
 //	Topics []struct                  // sorted by name
 //	    Name string
 //	    State
@@ -30,10 +30,11 @@ import (
 //	            Epoch int16
 //	            Time time.Time
 //	    Totals map[Kind]int          // the number of records for each kind of finding
-//	    Doubts []struct              // they fail only with Strict
+//	    Doubts []struct              // they make the topic Undecided
 //	        Kind
 //	        Records int
 //	        Text, DecidedBy string
+//	        Excused bool             // it counts only with Strict
 //	    Counts struct
 //	        Records, Batches uint64  // appended
 //	        Aborted uint64           // records of aborted transactions
@@ -82,6 +83,7 @@ const (
 	ExactlyOnce    = verdict.ExactlyOnce
 	AtLeastOnce    = verdict.AtLeastOnce // only with Expect("at-least-once"): there are duplicates, and nothing is lost
 	Pending        = verdict.Pending     // a client may still send a record again
+	Undecided      = verdict.Undecided   // a doubt or a probable duplicate may hide damage
 	NotExactlyOnce = verdict.NotExactlyOnce
 )
 

@@ -34,12 +34,14 @@ const (
 	DoubtBeforeRestart DoubtKind = check.DoubtBeforeRestart
 )
 
-// A Doubt is a question that the facts leave open. It fails a verdict only with Query.Strict.
+// A Doubt is a question that the facts leave open. It makes its topic Undecided, unless it is excused.
 type Doubt struct {
 	Kind      DoubtKind `json:"kind"`
 	Records   int       `json:"records"`
 	Text      string    `json:"text"`       // what would make "exactly once" untrue
 	DecidedBy string    `json:"decided_by"` // what would answer the question, such as --identity
+	// Excused means that correct programs commonly have this doubt in such a run. Then only Query.Strict counts it.
+	Excused bool `json:"excused,omitempty"`
 }
 
 // A Group is what one consumer group did with one topic.
@@ -87,7 +89,7 @@ var doubtTexts = []struct {
 }
 
 // describeDoubts writes the sentences of the doubts that matter for a promise.
-func describeDoubts(found map[string]*check.Doubt, promise Promise) []Doubt {
+func describeDoubts(found map[string]*check.Doubt, promise Promise, c circumstances) []Doubt {
 	all := []Doubt{}
 	for _, t := range doubtTexts {
 		d := found[string(t.kind)]
@@ -111,7 +113,7 @@ func describeDoubts(found map[string]*check.Doubt, promise Promise) []Doubt {
 		if d.Example != nil && d.Example.Name() != "" {
 			sentence += " (" + choose(d.Records, "", "such as ") + d.Example.Name() + ")"
 		}
-		all = append(all, Doubt{Kind: t.kind, Records: d.Records, Text: sentence, DecidedBy: t.decidedBy})
+		all = append(all, Doubt{Kind: t.kind, Records: d.Records, Text: sentence, DecidedBy: t.decidedBy, Excused: c.excuse(t.kind)})
 	}
 	return all
 }

@@ -39,12 +39,6 @@ func (p Promise) Allows(k Kind) bool {
 	return p == PromiseAtLeastOnce && (k.duplicates() || k == Unconfirmed || k == CommitUnconfirmed)
 }
 
-// Passed reports whether the records are as they were promised.
-func (s State) Passed() bool { return s == ExactlyOnce || s == AtLeastOnce }
-
-// states lists the states, the worst last.
-var states = []State{ExactlyOnce, AtLeastOnce, Pending, NotExactlyOnce}
-
 // Criteria is what a user has said about the records of a run. The zero value judges all topics as exactly once.
 type Criteria struct {
 	Expect   Promise
@@ -100,16 +94,6 @@ func Ignores(patterns []string, topic string) bool {
 		match, _ := path.Match(pattern, topic)
 		return match
 	})
-}
-
-// failed reports whether a finding breaks the promise.
-func (t *Topic) failed() bool {
-	for kind := range t.Totals {
-		if !t.promise.Allows(kind) && (kind != WrongCount || !t.surplusAllowed()) {
-			return true
-		}
-	}
-	return false
 }
 
 // surplusAllowed reports whether the topic may have more records than expected, and has. If none is expected, none is a duplicate.

@@ -24,6 +24,8 @@ const (
 	// AtLeastOnce means that there are findings, and that PromiseAtLeastOnce allows them all. It
 	// occurs only with that promise.
 	AtLeastOnce State = "at_least_once"
+	// Undecided means that a doubt or a probable duplicate may break the promise, and that the run has no proof.
+	Undecided State = "undecided"
 	// NotExactlyOnce means that there are findings that break the promise.
 	NotExactlyOnce State = "not_exactly_once"
 )
@@ -89,10 +91,10 @@ type Report struct {
 	// Limits lists what could not be judged.
 	Limits []string `json:"limits,omitempty"`
 
-	final     bool // see Query
-	undecided bool // see Undecided
-	wasReset  bool // see WasReset
-	resumed   bool // see Run
+	final      bool // see Query
+	incomplete bool // see MarkIncomplete
+	wasReset   bool // see WasReset
+	resumed    bool // see Run
 
 	missingTopics []string // see NoteMissingTopics
 }
@@ -155,7 +157,7 @@ type Topic struct {
 	committed         uint64 // records that are compared with Expected
 	promise           Promise
 	final, strict     bool // see Query
-	undecided         bool // not all records could be judged
+	incomplete        bool // not all records could be judged
 }
 
 // Counts has the number of records and batches of a topic by their outcome.
@@ -246,7 +248,7 @@ type Query struct {
 	// Ordered makes a changed order a finding instead of a note.
 	Ordered bool
 
-	// Strict makes a topic with a doubt NotExactlyOnce, unless it is pending.
+	// Strict makes a topic NotExactlyOnce if it would be Undecided, or has an excused doubt.
 	Strict bool
 
 	// Records has the expected number of records for topics. It overrides what

@@ -120,6 +120,10 @@ func (t *Topic) headline() (line string, hasDoubts bool) {
 		return fmt.Sprintf("fails the strict check (seed %d): it is %s%s", t.Seed, promise, doubts), true
 	case t.State == NotExactlyOnce:
 		return fmt.Sprintf("is not %s (seed %d)", promise, t.Seed), false
+	case t.State == Undecided && t.Counts.Batches == 0:
+		return fmt.Sprintf("is %s (seed %d): it was only read", ResultUndecided.Word(), t.Seed), false
+	case t.State == Undecided:
+		return fmt.Sprintf("is %s (seed %d): %s", ResultUndecided.Word(), t.Seed, t.Counts.summary()), false
 	case t.State == Pending && t.Pending == 0:
 		return "is pending: not everything could be judged", false
 	case t.State == Pending:

@@ -101,7 +101,7 @@ func NewReport(run *Run, q Query) Report {
 		for _, g := range shares[o.Topic] {
 			r.Groups = append(r.Groups, *g)
 		}
-		t := newTopic(run, o, cmp.Or(result.Topics[o.Topic], &check.Topic{}), groups[o.Topic], q)
+		t := newTopic(run, o, cmp.Or(result.Topics[o.Topic], &check.Topic{}), groups[o.Topic], outputsOf(o.Topic, groups, run.Log), q)
 		asked := q.Topics != nil && t.read
 		if o.Produced || o.Expected != nil || asked || len(t.Findings)+len(t.Doubts)+len(t.Notes) > 0 {
 			r.Topics = append(r.Topics, t)
@@ -134,11 +134,12 @@ func Judges(q Query, topic string) bool {
 const ExpiredText = "older than the topic's retention.ms on arrival, and so due for deletion at once: " +
 	"leave the timestamp to the client, or set message.timestamp.type=LogAppendTime"
 
-func newTopic(run *Run, o *Observed, found *check.Topic, groups []*check.Group, q Query) Topic {
+func newTopic(run *Run, o *Observed, found *check.Topic, groups []*check.Group, outputs []string, q Query) Topic {
 	promise := cmp.Or(q.expectIn[o.Name], q.Expect)
+	c := circumstances{topic: o.Name, outputs: outputs, faulted: !run.History.FirstFault.IsZero(), hasEqual: found.HasEqual}
 	t := Topic{
 		Name: o.Name, Deleted: o.Deleted, Seed: run.Seed, Counts: o.Counts, Expected: o.Expected, Pending: found.Pending + o.InFlight,
-		Totals: map[Kind]int{}, Findings: []Finding{}, Doubts: describeDoubts(found.Doubts, promise),
+		Totals: map[Kind]int{}, Findings: []Finding{}, Doubts: describeDoubts(found.Doubts, promise, c),
 		severalPartitions: o.SeveralPartitions, promise: promise, final: q.Final, strict: q.Strict,
 		committed: uint64(run.Log.Visible[o.Topic]), read: len(groups) > 0, finished: o.Finished,
 	}
@@ -177,11 +178,11 @@ func newTopic(run *Run, o *Observed, found *check.Topic, groups []*check.Group, 
 		t.Limits = append(t.Limits, text.Plural(o.UncomparedEarlier, "older record", "older records")+" from before the broker's restart may have been written again: only the last ones were compared")
 	}
 	if found.Unreadable != "" {
-		t.undecided = true
+		t.incomplete = true
 		t.Limits = append(t.Limits, fmt.Sprintf("transaction %q could not be judged, because its records cannot be read any more: keep the records until the verdict", found.Unreadable))
 	}
 	if run.History.Incomplete && o.Produced {
-		t.undecided = true
+		t.incomplete = true
 		t.Limits = append(t.Limits, "later records could not be judged, because too many earlier ones had failed")
 	}
 	if o.Unscanned != "" {

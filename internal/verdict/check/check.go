@@ -92,6 +92,7 @@ type Topic struct {
 	Reordered  int    // records; they are findings only with Truth.Ordered
 	Unreadable string // the id of a transaction whose records were needed, and had been removed
 	Overruled  int    // findings that the truth has removed
+	HasEqual   bool   // the program has written equal records, not counting retries
 
 	extra      int  // stored copies beyond the first of each intent
 	onPurpose  bool // the application writes equal records

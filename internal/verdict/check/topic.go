@@ -55,6 +55,7 @@ func (parent *checker) checkTopic(t *Topic, batches []*batch) {
 			}
 		}
 		classes, matched = append(classes, k), append(matched, k.intents...)
+		c.HasEqual = c.HasEqual || len(k.intents) > 1
 		c.onPurpose = c.onPurpose || !c.oneRecord(k.intents)
 	}
 	for _, k := range classes {

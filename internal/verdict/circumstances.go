@@ -1,0 +1,48 @@
+package verdict
+
+import (
+	"slices"
+
+	"github.com/fencepostmq/fencepost/internal/verdict/check"
+	"github.com/fencepostmq/fencepost/internal/verdict/facts"
+)
+
+// circumstances has what decides whether a doubt about a topic counts, and what would answer it.
+type circumstances struct {
+	topic    string
+	outputs  []string // see outputsOf
+	faulted  bool     // a rule has fired, a broker has crashed or started again, or a leader has moved
+	hasEqual bool     // see check.Topic
+}
+
+// excuse reports whether a doubt leaves the result as it is. The simulation of single runs measures what each excuse lets pass.
+func (c circumstances) excuse(kind DoubtKind) bool {
+	switch kind {
+	case DoubtUnheard: // the record is stored once, and a program that has given up has its own exit code
+		return true
+	case DoubtReplaced: // the usual retry, if there is no other record that the stored one could be
+		return !c.hasEqual
+	case DoubtEqual, DoubtReadAgain: // without a fault it is the program's own doing
+		return !c.faulted
+	case DoubtPassed: // only the number of output records could tell it from a seek on purpose
+		return !c.faulted || len(c.outputs) == 0
+	}
+	return false
+}
+
+// outputsOf returns the topics that the consumers of a topic may have written: those with records that none of its groups reads.
+func outputsOf(input facts.Topic, groups map[facts.Topic][]*check.Group, log facts.Log) (names []string) {
+	if len(groups[input]) == 0 {
+		return nil
+	}
+	readsInput := func(g *check.Group) bool {
+		return slices.ContainsFunc(groups[input], func(o *check.Group) bool { return o.Name == g.Name })
+	}
+	for topic, records := range log.Visible {
+		if records > 0 && !slices.ContainsFunc(groups[topic], readsInput) {
+			names = append(names, topic.Name)
+		}
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}
