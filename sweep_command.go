@@ -93,11 +93,9 @@ type Program struct {
 	RequestsEnv  string            // the environment in http-client.env.json, if that has several
 	RequestsVars map[string]string // variables of the requests, such as "host": "127.0.0.1:{port:web}"
 
-	AllowForeignWrites bool // each run may write to data that has no copy: foreign tables of PostgreSQL, and other databases of MySQL
+	AllowForeignWrites bool // each run may write to data that has no copy: roles, other databases, foreign tables and dblink
 
-	Copies []string // the names of the Dependencies on MySQL or Redis that are copied also with Effects, Setup or a placeholder; the keys of Redis are then always compared
-
-	RequiredCopies []string // the names of those without whose copies the sweep stops; unlike Copies, they do not turn on the comparison of keys
+	Copies []string // the names of the Dependencies on Redis whose keys are always compared; with a placeholder in a URL of Redis or MySQL, it also makes the copy
 
 	// A program reaches only the servers of its run, which needs Linux. FENCEPOST_CONFINE=false turns that off for a machine.
 	MayConnect []string // also allow these: HOST:PORT, or the path of a unix socket
@@ -237,7 +235,7 @@ func (p *Program) values(c *sweepConfig) *flagtable.Values {
 		Processes: pairs(p.Processes), Requests: p.Requests, Retry: p.Retry, InOrder: p.InOrder, InputKey: p.InputKey, KeySeparator: p.KeySeparator, InputFormat: p.InputFormat, MaxKinds: p.MaxKinds,
 		RequestsKeys: p.RequestsKeys, RequestsEnv: p.RequestsEnv, RequestsVars: pairs(p.RequestsVars),
 		Setup: p.Setup, Teardown: p.Teardown, Effects: p.Effects, Disturb: p.Disturb, Signal: p.Signal,
-		Dependencies: pairs(p.Dependencies), Calls: p.Calls, CallsKey: p.CallsKey, Responses: pairs(p.Responses), AllowForeignWrites: p.AllowForeignWrites, Copies: p.Copies, RequiredCopies: p.RequiredCopies,
+		Dependencies: pairs(p.Dependencies), Calls: p.Calls, CallsKey: p.CallsKey, Responses: pairs(p.Responses), AllowForeignWrites: p.AllowForeignWrites, Copies: p.Copies,
 		Confine: p.Confine || !p.Unconfined, MayConnect: p.MayConnect, MayChange: slices.Concat(p.MayChange, c.MayChange),
 		Last: p.Last, GivenUp: p.GivenUp, Promises: pairs(p.Expect), Wait: p.Wait, AbortTransactions: p.AbortTransactions,
 	}

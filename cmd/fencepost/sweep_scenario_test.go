@@ -68,7 +68,7 @@ func TestScenarioKeys(t *testing.T) {
 		"expect": {"at-least-once", "ledger=exactly-once"}, "only": {"kill", "pause"}, "allow": {"*/outage", "kill=duplicated"}, "forbid": {"stale", "blocked"},
 		"requests-key": {"params.request_id", "X-Request-Id"}, "requests-env": {"dev"}, "requests-var": {"host=127.0.0.1:{port:web}", "items=1,2"},
 		"confine": {"false"}, "may-change": {"audit", "billing"}, "may-connect": {"localhost:8081", "[::1]:4317"},
-		"requests": {"orders.http"}, "retry": {"true"}, "plain-starts": {"true"}, "verbose": {"true"}, "allow-foreign-writes": {"true"}, "copy": {"DB", "AUDIT"}, "require-copy": {"CACHE", "QUEUE"}, "response": {"PAYMENTS=rejected.json", "SEARCH=429.txt"},
+		"requests": {"orders.http"}, "retry": {"true"}, "plain-starts": {"true"}, "verbose": {"true"}, "allow-foreign-writes": {"true"}, "copy": {"DB", "AUDIT"}, "response": {"PAYMENTS=rejected.json", "SEARCH=429.txt"},
 	}
 	none, _ := parseSweep(t, "")
 	for _, flag := range none.program.Flags() {

@@ -351,8 +351,4 @@ func (p *Project) addDependency(name, entry string, at realdata.Database, from s
 		what = "the keys of Redis"
 	}
 	p.choose("dependency", entry, fmt.Sprintf("each run gets a copy of %s, from %s", what, from))
-	if at.Product != "PostgreSQL" { // which never runs without a copy
-		p.Program.RequiredCopies = append(p.Program.RequiredCopies, name)
-		p.choose("require-copy", name, "keeps that copy with setup or effects, and stops the sweep if there can be none")
-	}
 }

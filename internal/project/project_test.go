@@ -81,17 +81,17 @@ func TestChoices(t *testing.T) {
 		"the usual variable":   {files: files{".env": "KAFKA_BOOTSTRAP_SERVERS=localhost:9092\nKAFKA_ZOOKEEPER=localhost:2181"}, want: []string{env}},
 		"a broker in two":      {files: files{".env": "K_HOST=localhost\nK_PORT=9092"}, want: []string{env, "env K_PORT={brokers.port}", "env K_HOST=127.0.0.1"}},
 		"the only topic":       {files: files{".env": "TOPIC=orders\nDLQ_TOPIC=orders.dlq"}, want: []string{"input orders=orders.jsonl", env}},
-		"in the environment":   {files: files{"environment": "DB=mysql://root:s3cret@127.0.0.1/shop"}, want: []string{"dependency DB", "require-copy DB"}},
+		"in the environment":   {files: files{"environment": "DB=mysql://root:s3cret@127.0.0.1/shop"}, want: []string{"dependency DB"}},
 		"a proxy is no server": {files: files{"environment": "HTTPS_PROXY=http://proxy.invalid:3128"}},
 		"libpq's keywords":     {files: files{".env": `DSN="host=localhost dbname=billing user=app password=s3cret"`}, want: []string{env, "dependency DSN"}},
 		"a database in parts": {
 			files: files{".env": "DB_HOST=localhost\nDB_PORT=3306\nDB_USER=app\nDB_PASS=s3cret\nDB_NAME=shop"},
-			want:  append([]string{env, "dependency DB_URL=mysql://app@localhost:3306/shop", "require-copy DB_URL"}, parts...),
+			want:  append([]string{env, "dependency DB_URL=mysql://app@localhost:3306/shop"}, parts...),
 		},
-		"Redis": {files: files{".env": "CACHE=redis://:s3cret@localhost/2"}, want: []string{env, "dependency CACHE", "require-copy CACHE"}},
+		"Redis": {files: files{".env": "CACHE=redis://:s3cret@localhost/2"}, want: []string{env, "dependency CACHE"}},
 		"Redis in parts": {
 			files: files{".env": "REDIS_HOST=localhost\nREDIS_DB=1\nREDIS_PASSWORD=s3cret"},
-			want:  []string{env, "dependency REDIS_URL=redis://localhost/1", "require-copy REDIS_URL", "env REDIS_HOST={REDIS_URL.host}", "env REDIS_PORT={REDIS_URL.port}"},
+			want:  []string{env, "dependency REDIS_URL=redis://localhost/1", "env REDIS_HOST={REDIS_URL.host}", "env REDIS_PORT={REDIS_URL.port}"},
 		},
 		"parts beside a URL": {
 			files: files{".env": "DB_HOST=localhost\nDB_PORT=5432\nDB_NAME=shop\nDB_URL=postgres://app:s3cret@127.0.0.1/shop\nOTHER=postgresql://app:s3cret@localhost/shop"},
@@ -105,16 +105,16 @@ func TestChoices(t *testing.T) {
 		"Spring's YAML": {
 			files: files{springFile + ".yml": "version: @project.version@\napp:\n  brokers: [localhost:9092, localhost:9093]\nspring:\n  datasource:\n" +
 				"    url: jdbc:mysql://localhost/shop?user=app&password=s3cret\n---\nspring.config.activate.on-profile: prod\napp:\n  brokers: kafka.invalid:9092"},
-			want: []string{own, "dependency SPRING_DATASOURCE_URL=jdbc:mysql://localhost/shop?user=app", "require-copy SPRING_DATASOURCE_URL", "env APP_BROKERS={brokers}", "env SERVER_PORT={port:web}"},
+			want: []string{own, "dependency SPRING_DATASOURCE_URL=jdbc:mysql://localhost/shop?user=app", "env APP_BROKERS={brokers}", "env SERVER_PORT={port:web}"},
 		},
 		"Spring's Redis": {
 			files: files{"application.yml": "spring.data.redis: {host: localhost, database: 2, password: s3cret}"},
-			want: []string{own, "dependency DATA_REDIS_URL=redis://localhost/2", "require-copy DATA_REDIS_URL",
+			want: []string{own, "dependency DATA_REDIS_URL=redis://localhost/2",
 				"env SPRING_DATA_REDIS_HOST={DATA_REDIS_URL.host}", "env SPRING_DATA_REDIS_PORT={DATA_REDIS_URL.port}", "env SERVER_PORT={port:web}"},
 		},
 		"one Redis three times": {
 			files: files{".env": "A=redis://localhost\nB=redis://localhost/1\nREDIS_HOST=localhost"},
-			want:  []string{env, "dependency A", "require-copy A", "env B=redis://{A.host}:{A.port}/1", "env REDIS_HOST={A.host}", "env REDIS_PORT={A.port}"},
+			want:  []string{env, "dependency A", "env B=redis://{A.host}:{A.port}/1", "env REDIS_HOST={A.host}", "env REDIS_PORT={A.port}"},
 		},
 		"a password of the shell": {
 			files: files{"environment": "DB=postgres://app:s3cret@db/shop", "compose.yaml": "services: {db: {ports: ['6000:5432']}}"},
@@ -122,7 +122,7 @@ func TestChoices(t *testing.T) {
 		},
 		"a profile's file": {
 			files: files{springFile + ".properties": "spring.profiles.active=${STAGE:dev}\ndb=jdbc:mysql://db.invalid/shop", springFile + "-dev.yml": "db: jdbc:mysql://localhost/dev"},
-			want:  []string{"dependency DB=jdbc:mysql://localhost/dev", "require-copy DB", "env SERVER_PORT={port:web}"},
+			want:  []string{"dependency DB=jdbc:mysql://localhost/dev", "env SERVER_PORT={port:web}"},
 		},
 
 		"a profile's document": {

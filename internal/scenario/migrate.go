@@ -2,6 +2,7 @@ package scenario
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/goccy/go-yaml/ast"
 )
@@ -14,6 +15,7 @@ var migrations = []migration{
 
 	// Confinement and copies prevent what these were about.
 	{key: "sweep.confine-sockets"},
+	{key: "sweep.require-copy"}, // but see keepRequiredCopies
 	{key: "sweep.forbid", value: "real-data"},
 	{key: "sweep.forbid", value: "unix-socket"},
 	{key: "sweep.forbid", value: "setup-server"},
@@ -72,4 +74,28 @@ func migratedScalar(key string, n ast.Node) ast.Node {
 		n = ast.String(renamed)
 	}
 	return n
+}
+
+// keepRequiredCopies moves a name from require-copy to copy if its URL has a placeholder. Without that key it would have no copy,
+// and its data would not be compared. n is the mapping that s was decoded from.
+func (d *decoder) keepRequiredCopies(n ast.Node, s Sweep) {
+	m, ok := n.(*ast.MappingNode)
+	if !ok {
+		return
+	}
+	keep := func(item ast.Node) {
+		name, _ := scalar(item)
+		needsCopy := func(entry string) bool { return strings.HasPrefix(entry, name+"=") && strings.Contains(entry, "{") }
+		if slices.ContainsFunc(s.Texts("dependency"), needsCopy) && !slices.Contains(s.Texts("copy"), name) {
+			s.add("copy", name)
+		}
+	}
+	for _, pair := range m.Values {
+		if pair.Key.GetToken().Value != "require-copy" {
+			continue
+		}
+		if value := d.resolve(pair.Value); value != nil {
+			d.oneOrList(value, keep)
+		}
+	}
 }

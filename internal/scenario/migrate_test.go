@@ -98,3 +98,13 @@ func TestMigrations(t *testing.T) {
 		}
 	}
 }
+
+func TestRequiredCopies(t *testing.T) {
+	got, err := Parse("", []byte(`sweep: {require-copy: [A, B], dependency: ["A=redis://localhost", "B=mysql://app@localhost/sweep_{run}", "C=redis://localhost:{port:c}"]}`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if copies := got.Sweep.Texts("copy"); !slices.Equal(copies, []string{"B"}) {
+		t.Errorf("copy has %q, want only the required dependency with a placeholder", copies)
+	}
+}

@@ -40,6 +40,7 @@ func (d *decoder) sweep(n ast.Node) Sweep {
 		fields = append(fields, field{flag.Name, func(n ast.Node) { d.flag(n, &flag, s) }})
 	}
 	d.mapping(n, "sweep.", fields...)
+	d.keepRequiredCopies(n, s)
 	return s
 }
 

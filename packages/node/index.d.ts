@@ -129,17 +129,15 @@ export interface SweepOptions extends Pick<Options, 'faults' | 'brokers' | 'seed
   calls?: string | string[]
   /** The header that makes two calls one. */
   callsKey?: string
-  /** The names of the dependencies on MySQL that are copied also with `effects`, `setup` or a placeholder. */
+  /** The names of the dependencies on Redis whose keys are always compared. With a placeholder in a URL of Redis or MySQL, it also makes the copy. */
   copy?: string | string[]
-  /** The names of the dependencies on MySQL or Redis without whose copies the sweep stops. Unlike `copy`, it does not turn on the comparison of keys. */
-  requireCopy?: string | string[]
   /** Whether the program reaches only the servers of its run, which needs Linux. The default is true, unless FENCEPOST_CONFINE is false. */
   confine?: boolean
   /** What the program may also reach: HOST:PORT, or the path of a unix socket. */
   mayConnect?: string | string[]
   /** The topics, groups and transactional ids that the runs may change, although the real cluster of `--upstream` had them before. */
   mayChange?: string | string[]
-  /** Whether each run may write to data that has no copy: foreign tables of PostgreSQL, and other databases of MySQL. */
+  /** Whether each run may write to data that has no copy: roles, other databases, foreign tables and dblink. */
   allowForeignWrites?: boolean
   /** Whether to set nothing in `JAVA_TOOL_OPTIONS` and `NODE_COMPILE_CACHE`, with which starts are cheaper. */
   plainStarts?: boolean

@@ -42,12 +42,9 @@ func (s *Server) checkHiddenDatabase(ctx context.Context, server tcpServer) erro
 	if scheme := server.address.Scheme; scheme != "" {
 		return fmt.Errorf("%s: the server is %s, but the scheme %q does not say so. %s", s.spec.Name, e.Name, scheme, remedy)
 	}
-	s.sharedWarning = s.warnings.add("plain", fmt.Sprintf("the server is %s. With HOST:PORT, all runs share its real database, and write to it. %s", e.Name, remedy))
+	s.warnings.add("plain", fmt.Sprintf("the server is %s. With HOST:PORT, all runs share its real database, and write to it. %s", e.Name, remedy))
 	return nil
 }
-
-// SharedWarning returns the warning that Open has given if all runs share a database of a kind that can be copied, or "".
-func (s *Server) SharedWarning() string { return s.sharedWarning }
 
 // flagsForServer returns the flags that give the program the same URL, and the server itself behind it. They have no password.
 func (s Spec) flagsForServer() string {

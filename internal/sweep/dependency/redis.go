@@ -22,9 +22,6 @@ func (s *Server) HasCopies() bool {
 	return s.Kind().IsDatabase() || s.spec.IsRedis() && !s.isPlain
 }
 
-// WhyNoCopy returns "", because a database that cannot be copied is an error.
-func (s *Server) WhyNoCopy() string { return "" }
-
 // OriginalKeys returns the names of the keys with which each copy of Redis begins. For other servers it returns nil.
 func (s *Server) OriginalKeys() []string {
 	if copied, ok := s.upstream.(redisServer); ok {

@@ -33,7 +33,7 @@ type Options struct {
 	Response *Response    // that the action Respond sends; may be nil without that action
 	Notice   func(string) // gets what the user should know, such as the parts of a database that its copies lack
 
-	AllowForeignWrites bool     // to the data that has no clone: foreign tables, and other databases
+	AllowForeignWrites bool     // to the data that has no clone, such as roles and foreign tables
 	Copies             []string // the names of the dependencies that are copied in spite of a placeholder
 	Databases          []string // the names of the databases in the URLs of all dependencies
 
@@ -72,8 +72,6 @@ type Server struct {
 	tidy      *sync.Once // drops the copies of killed sweeps
 	isPlain   bool       // a database has no copies, see isUsersOwn
 	isOfRun   bool
-
-	sharedWarning string
 
 	mu       sync.Mutex
 	closeErr error // of the servers of runs

@@ -86,9 +86,8 @@ func (v *Values) Flags() []Flag {
 		{Name: "calls", Group: Dependencies, Field: &v.Calls, Single: true, Usage: "check that the program's HTTP calls that match `PATTERN`, such as 'POST /charges', are neither lost nor repeated; repeatable"},
 		{Name: "calls-key", Group: Dependencies, Field: &v.CallsKey, Single: true, Usage: "calls with the same `HEADER` count once (default: Idempotency-Key)"},
 		{Name: "effects", Group: Dependencies, Field: &v.Effects, Single: true, Usage: "read what the program has written outside Kafka with `COMMAND`, which prints one line for each write"},
-		{Name: "copy", Group: Dependencies, Field: &v.Copies, Single: true, Usage: "give each run a copy of the MySQL or Redis dependency `NAME`, which --effects, --setup or a placeholder in its URL otherwise turn off, and always compare the keys of Redis; repeatable"},
-		{Name: "require-copy", Group: Dependencies, Field: &v.RequiredCopies, Single: true, Usage: "give each run a copy of the MySQL or Redis dependency `NAME`, also with --effects or --setup, or else stop; unlike --copy, it does not turn on the comparison of keys; repeatable"},
-		{Name: "allow-foreign-writes", Group: Dependencies, Field: &v.AllowForeignWrites, Single: true, Usage: "let the program change real data outside its copy of the database: foreign tables, and other databases of MySQL"},
+		{Name: "copy", Group: Dependencies, Field: &v.Copies, Single: true, Usage: "always compare the keys of the Redis dependency `NAME`; with a placeholder in a URL of Redis or MySQL, also make the copy whose data is compared; repeatable"},
+		{Name: "allow-foreign-writes", Group: Dependencies, Field: &v.AllowForeignWrites, Single: true, Usage: "let the program change real data outside its copy of the database: roles, other databases, foreign tables and dblink"},
 
 		{Name: "list", Group: Cells, Field: &v.List, Usage: "run without faults, and list the outputs and cells"},
 		{Name: "only", Group: Cells, Field: &v.Only, Usage: "run only the cells that match `PATTERN`, such as kill; repeatable"},

@@ -63,9 +63,8 @@ type Program struct {
 	Confine    bool     // the program reaches only the servers of its run, and changes no SQLite file of the user
 	MayConnect []string // and these: HOST:PORT, or the path of a unix socket
 
-	AllowForeignWrites bool     // a run may write to data that has no copy: foreign tables, and other databases
-	Copies             []string // the dependencies that are copied in any case
-	RequiredCopies     []string // those without whose copies the sweep stops. Unlike Copies, they do not change what is compared
+	AllowForeignWrites bool     // a run may write to data that has no copy: roles, other databases, foreign tables and dblink
+	Copies             []string // the dependencies whose keys are always compared, and that are copied in spite of a placeholder
 
 	MayChange []string // the topics, groups and transactional ids of a real cluster that a run may change, although they exist
 
@@ -238,7 +237,7 @@ func (p *Program) dependencies() (all []dependency.Spec, err error) {
 		}
 		all = append(all, d)
 	}
-	if err := errors.Join(checkCopies("--copy", p.Copies, all), checkCopies("--require-copy", p.RequiredCopies, all)); err != nil {
+	if err := checkCopies(p.Copies, all); err != nil {
 		return nil, err
 	}
 	if len(p.Calls) > 0 && !slices.ContainsFunc(all, func(d dependency.Spec) bool { return d.Kind() == dependency.HTTP }) {
@@ -250,10 +249,10 @@ func (p *Program) dependencies() (all []dependency.Spec, err error) {
 	return all, dependency.CheckCalls(p.Calls)
 }
 
-func checkCopies(flag string, names []string, all []dependency.Spec) error {
+func checkCopies(names []string, all []dependency.Spec) error {
 	for _, name := range names {
 		if !slices.ContainsFunc(all, func(d dependency.Spec) bool { return d.Name == name && (d.Kind().IsDatabase() || d.IsRedis()) }) {
-			return fmt.Errorf("%s %q: want the NAME of a --dependency with a URL of MySQL, MariaDB, PostgreSQL or Redis", flag, name)
+			return fmt.Errorf("--copy %q: want the NAME of a --dependency with a URL of MySQL, MariaDB, PostgreSQL or Redis", name)
 		}
 	}
 	return nil

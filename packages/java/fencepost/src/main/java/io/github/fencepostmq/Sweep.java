@@ -142,14 +142,9 @@ public final class Sweep {
     return flags("--dependency=" + variable);
   }
 
-  /** Copies a dependency on MySQL also with {@code --effects}, {@code --setup} or a placeholder. */
+  /** Always compares the keys of a dependency on Redis. With a placeholder in a URL of Redis or MySQL, it also makes the copy. */
   public Sweep copy(String variable) {
     return flags("--copy=" + variable);
-  }
-
-  /** Stops unless each run gets a copy of a dependency. Unlike {@link #copy}, it does not turn on the comparison of keys. */
-  public Sweep requireCopy(String variable) {
-    return flags("--require-copy=" + variable);
   }
 
   /** Confines the program to the servers of its run, even with FENCEPOST_CONFINE=false. It needs Linux. */
@@ -172,7 +167,7 @@ public final class Sweep {
     return flags("--may-change=" + name);
   }
 
-  /** Lets each run write to data that has no copy: foreign tables of PostgreSQL, and other databases of MySQL. */
+  /** Lets each run write to data that has no copy: roles, other databases, foreign tables and dblink. */
   public Sweep allowForeignWrites() {
     return flags("--allow-foreign-writes");
   }
