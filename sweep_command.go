@@ -72,7 +72,7 @@ type Program struct {
 	Signal   string // a command line that sends {signal} to a service that is no child of Command
 
 	Wait     time.Duration // for outputs that come late
-	Forbid   []string      // the notes that fail the test
+	Forbid   []string      // the cells, outcomes and notes that fail the test, written as in Allow
 	FailFast bool          // end at the first bug that is confirmed
 	Quick    bool          // run only the cells that find the most bugs
 
@@ -82,7 +82,7 @@ type Program struct {
 	MaxKinds int    // of records, or further kinds of requests, that get cells; 0 for the default
 	List     bool   // stop after the runs without faults, and log the cells
 
-	Allow []string // PATTERN[=OUTCOME] of the cells that may have a problem without failing the sweep
+	Allow []string // what may go wrong: a pattern of cells, an outcome or a note, or PATTERN=OUTCOME
 
 	// These describe an application.
 	Requests  string            // a .http file, whose requests are the input
@@ -117,8 +117,8 @@ type Program struct {
 	InOrder bool // feed each file only after the program has handled the one before
 }
 
-// SweepCommand runs a program once for each kind of fault, and fails the test with the report if one breaks it. Otherwise it
-// logs the report. A service is fed its input, killed and started again.
+// SweepCommand runs a program once for each kind of fault, and fails the test with the report if the sweep is FAILED or UNDECIDED.
+// Otherwise it logs the report. A service is fed its input, killed and started again.
 func SweepCommand(t TB, p Program, options ...SweepOption) {
 	t.Helper()
 	c := newSweepConfig(options)
@@ -134,6 +134,9 @@ func SweepCommand(t TB, p Program, options ...SweepOption) {
 	}
 	if only, outage := swept.LongerOutage(); only != nil {
 		swept.TestWith = fmt.Sprintf("%s, fencepost.SweepOutage(%s)", repeatInGo(result.Repeat{Only: only}), text.GoDuration(outage))
+	}
+	if q := swept.Question; q != nil {
+		q.Allow, q.Forbid = "Allow: []string{"+quotedList(q.Values)+"} in the Program", "Forbid: []string{"+quotedList(q.Values)+"} in the Program"
 	}
 	if p.Report != "" {
 		if err := report.WriteFile(p.Report, swept); err != nil {
@@ -301,7 +304,7 @@ func launcher(options []Option, promises []string) func(stage.Launch) (play.Brok
 // repeatInGo returns the options of a sweep that repeats a finding.
 func repeatInGo(repeat result.Repeat) string {
 	options := "fencepost.SweepOnly(" + quotedList(repeat.Only) + ")"
-	if forbidden := repeat.Forbidden(); len(forbidden) > 0 {
+	if forbidden := repeat.Forbid; len(forbidden) > 0 {
 		options += ", and Forbid: []string{" + quotedList(forbidden) + "} in the Program"
 	}
 	return options

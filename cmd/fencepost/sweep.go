@@ -55,9 +55,10 @@ Without a program it reads fencepost.yaml, which fencepost init writes. Start
 with fencepost docs quickstart.
 
 Exit codes:
-  0  no cell breaks
-  1  a cell breaks or could not run, a note is forbidden, or the sweep was interrupted
-  2  invalid flags; or the program cannot be confined, fails without faults, survives a kill as in a container, is seen to write to your original database, or is refused that database or another broker`,
+  0  PASSED
+  1  FAILED: a cell breaks or could not run, a note is forbidden, or the sweep was interrupted
+  2  invalid flags; or the program cannot be confined, fails without faults, survives a kill as in a container, is seen to write to your original database, or is refused that database or another broker
+  3  UNDECIDED: something went wrong without proof of a bug, or nothing was tried; answer with --allow or --forbid`,
 		Example: `  fencepost sweep --input orders=orders.jsonl \
     --dependency DATABASE_URL=postgres://localhost/billing -- ./billing
   fencepost sweep --requests orders.http \
@@ -250,6 +251,10 @@ func (f *sweepFlags) sweep(cmd *cobra.Command, args []string) error {
 	}
 	if only, outage := result.LongerOutage(); only != nil {
 		result.TestWith = text.ShellLine(result.RedactCommand(outageCommand(cmd.Flags(), args, only, outage))...)
+	}
+	if q := result.Question; q != nil {
+		q.Allow = text.ShellLine(result.RedactCommand(answerCommand(cmd.Flags(), args, q, "--allow"))...)
+		q.Forbid = text.ShellLine(result.RedactCommand(answerCommand(cmd.Flags(), args, q, "--forbid"))...)
 	}
 	return f.conclude(cmd, result, err)
 }

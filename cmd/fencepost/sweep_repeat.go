@@ -24,7 +24,7 @@ func (f *sweepFlags) repeatCommand(flags *pflag.FlagSet, args []string, r *resul
 	needsSweep := f.program.Requests != "" || len(f.program.Processes) > 0 || f.program.Outage > 0 // a single run lacks these flags
 	// A single run is not confined, so it would reach what the sweep has refused.
 	wasRefused := slices.ContainsFunc(r.Notes, func(n note.Note) bool { return n.Name == note.Refused })
-	if isCompared || needsSweep || wasRefused || f.hasSection || r.Attached {
+	if isCompared || finding.ForbiddenBy != "" || needsSweep || wasRefused || f.hasSection || r.Attached {
 		return sweepWords(slices.Concat(repeatFlags(r.RepeatOf(finding)), givenFlags(flags, notRepeated...)), args)
 	}
 	words := append([]string{"fencepost", "--seed", fmt.Sprint(r.Seed)}, givenFlags(flags, slices.Concat(notRepeated, []string{"seed", "records", "parallel", "delay", "instances", "repeat", "plain-starts", "max-kinds", "confine", "may-connect"})...)...)
@@ -42,6 +42,11 @@ func outageCommand(flags *pflag.FlagSet, args, only []string, outage time.Durati
 	return sweepWords(slices.Concat(repeatFlags(result.Repeat{Only: only}), []string{"--outage", text.Duration(outage)}, given), args)
 }
 
+// answerCommand returns the whole sweep again, with the values of its question after a flag.
+func answerCommand(flags *pflag.FlagSet, args []string, q *result.Question, flag string) []string {
+	return sweepWords(append(q.Flags(flag), givenFlags(flags, "output", "progress", "exit-on-eof")...), args)
+}
+
 func sweepWords(flags, args []string) []string {
 	words := append([]string{"fencepost", "sweep"}, flags...)
 	if len(args) > 0 {
@@ -54,7 +59,7 @@ func repeatFlags(repeat result.Repeat) (words []string) {
 	for _, name := range repeat.Only {
 		words = append(words, "--only", name)
 	}
-	for _, name := range repeat.Forbidden() {
+	for _, name := range repeat.Forbid {
 		words = append(words, "--forbid", name)
 	}
 	return words

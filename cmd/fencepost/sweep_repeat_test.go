@@ -28,8 +28,8 @@ func TestRepeatApplication(t *testing.T) {
 }
 
 func TestRepeatFlags(t *testing.T) {
-	got := repeatFlags(result.Repeat{Only: []string{"DB/before/cut/1", "input/before/garbage/first"}, ForbidsBlocked: true})
-	if diff := cmp.Diff([]string{"--only", "DB/before/cut/1", "--only", "input/before/garbage/first", "--forbid", "any-block"}, got); diff != "" {
+	got := repeatFlags(result.Repeat{Only: []string{"DB/before/cut/1", "input/before/garbage/first"}, Forbid: []string{"blocked"}})
+	if diff := cmp.Diff([]string{"--only", "DB/before/cut/1", "--only", "input/before/garbage/first", "--forbid", "blocked"}, got); diff != "" {
 		t.Errorf("(-want +got)\n%s", diff)
 	}
 }

@@ -30,8 +30,11 @@ func (f *sweepFlags) conclude(cmd *cobra.Command, r *result.Result, sweepErr err
 	case sweepErr != nil:
 		return errors.Join(sweepErr, err)
 	}
-	if err == nil && !r.Passed() {
-		return exitCode(exitFailed)
+	switch {
+	case err != nil, r.Passed():
+		return err
+	case r.State() == result.Undecided:
+		return exitCode(exitPending)
 	}
-	return err
+	return exitCode(exitFailed)
 }

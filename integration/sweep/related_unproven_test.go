@@ -11,7 +11,6 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/cell"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
@@ -47,12 +46,12 @@ func patientJoinFlags(t *testing.T) []string {
 	return []string{inputOf(t, "orders", relatedLines(t, "orders")), inputOf(t, "payments", payments), withTables(t, "on_purpose.sql")}
 }
 
-// wantUnproven fails unless a cell only warns of an outcome.
+// wantUnproven fails unless a cell has an outcome that leaves the sweep undecided.
 func wantUnproven(t *testing.T, r result.Result, name string, outcome cell.Outcome, words ...string) {
 	t.Helper()
-	wantCell(t, r, name, outcome, append(words, "this only warns")...)
-	if !r.Passed() || !slices.ContainsFunc(r.Notes, func(n note.Note) bool { return n.Name == note.Unproven }) {
-		t.Errorf("passed is %v, with the notes %v; want a pass with the note unproven", r.Passed(), r.Notes)
+	wantCell(t, r, name, outcome, append(words, "this proves no bug")...)
+	if r.State() != result.Undecided {
+		t.Errorf("the sweep is %s, want undecided", r.State())
 	}
 }
 

@@ -33,6 +33,7 @@ const (
 	Replay     = "replay"
 	Deadlock   = "deadlock"
 	KeyOrder   = "order"
+	Resent     = "resent"
 
 	EmptyObject     = "empty-object"
 	Unstorable      = "unstorable"

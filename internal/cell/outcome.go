@@ -42,6 +42,15 @@ const (
 	ProbablyDuplicated Outcome = "probably duplicated"
 )
 
+// Unproven is no outcome of a cell. It is the name by which --allow and --forbid select all damage that a correct program may have, too.
+const Unproven Outcome = "unproven"
+
+// Word returns an outcome with dashes for its spaces, so that it needs no quotes in a shell.
+func (o Outcome) Word() string { return strings.ReplaceAll(string(o), " ", "-") }
+
+// Is reports whether a user's word means the outcome.
+func (o Outcome) Is(word string) bool { return o.Word() == Outcome(word).Word() }
+
 // OutcomeOfKind returns the outcome of a cell whose worst finding has this kind.
 func OutcomeOfKind(k verdict.Kind) Outcome { return Outcome(strings.ReplaceAll(string(k), "_", " ")) }
 

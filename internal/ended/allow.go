@@ -10,38 +10,61 @@ import (
 	"github.com/fencepostmq/fencepost/internal/verdict"
 )
 
-// An Allowance keeps cells from breaking.
-type Allowance struct {
-	Pattern string       // see Cell.Matches
-	Outcome cell.Outcome // "" for any
+// A Selector is a value of --allow or --forbid: a pattern of cells, the name of an outcome or a note, or PATTERN=NAME.
+type Selector struct {
+	Pattern string       // see Cell.Matches; without Outcome it may also be a name
+	Outcome cell.Outcome // or the name of a note; "" for any
 }
 
-// ParseAllowance reads PATTERN[=OUTCOME], with one of some outcomes.
-func ParseAllowance(entry string, outcomes []string) (Allowance, error) {
+// ParseSelector reads a selector whose name after = is one of some names. It does not check the pattern.
+func ParseSelector(entry string, names []string) (Selector, error) {
 	pattern, name, _ := strings.Cut(entry, "=")
-	o := strings.ReplaceAll(name, "-", " ")
-	if o != "" && !slices.Contains(outcomes, o) {
-		return Allowance{}, fmt.Errorf("%q: unknown outcome %q: want %s", entry, name, text.JoinOr(outcomes))
+	if name == "" {
+		return Selector{Pattern: pattern}, nil
 	}
-	return Allowance{pattern, cell.Outcome(o)}, nil
+	i := slices.IndexFunc(names, cell.Outcome(name).Is)
+	if i < 0 {
+		return Selector{}, fmt.Errorf("%q: unknown outcome %q: want %s", entry, name, text.JoinOr(names))
+	}
+	return Selector{pattern, cell.Outcome(names[i])}, nil
 }
 
-// Allows reports whether an allowance covers an outcome of a cell.
-func Allows(all []Allowance, c cell.Cell, o cell.Outcome) bool {
-	return slices.ContainsFunc(all, func(a Allowance) bool { return c.Matches(a.Pattern) && (a.Outcome == "" || a.Outcome == o) })
+func (s Selector) String() string {
+	if s.Outcome == "" {
+		return s.Pattern
+	}
+	return s.Pattern + "=" + s.Outcome.Word()
+}
+
+// IsName reports whether a selector is only one of some names.
+func (s Selector) IsName(names []string) bool {
+	return s.Outcome == "" && slices.ContainsFunc(names, cell.Outcome(s.Pattern).Is)
+}
+
+// Names reports whether a selector has an outcome or a note by its name, in a cell.
+func (s Selector) Names(c cell.Cell, name cell.Outcome) bool {
+	if s.Outcome == "" {
+		return name.Is(s.Pattern)
+	}
+	return name.Is(string(s.Outcome)) && c.Matches(s.Pattern)
+}
+
+// Allows reports whether a selector covers an outcome of a cell.
+func Allows(all []Selector, c cell.Cell, o cell.Outcome) bool {
+	return slices.ContainsFunc(all, func(s Selector) bool { return s.Names(c, o) || s.Outcome == "" && c.Matches(s.Pattern) })
 }
 
 // AllowancesOf returns the allowances of a cell: its own, and those for the faults that it combines.
 // If the fatal cells are skipped, a long outage still looks for duplicates, but may lack the records that have failed.
-func AllowancesOf(c cell.Cell, allowed []Allowance, skipped []string) []Allowance {
+func AllowancesOf(c cell.Cell, allowed []Selector, skipped []string) []Selector {
 	all := slices.Clone(allowed)
 	for _, a := range allowed {
 		if MatchesPart(c, a.Pattern) || matchesFailedSend(c, a.Pattern) {
-			all = append(all, Allowance{"*", a.Outcome})
+			all = append(all, Selector{"*", a.Outcome})
 		}
 	}
 	if slices.ContainsFunc(skipped, func(pattern string) bool { return matchesFailedSend(c, pattern) }) {
-		all = append(all, Allowance{"*", cell.Missing}, Allowance{"*", cell.Lost})
+		all = append(all, Selector{"*", cell.Missing}, Selector{"*", cell.Lost})
 	}
 	return all
 }

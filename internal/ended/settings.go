@@ -33,9 +33,9 @@ func (s *Settings[Option]) Check() error {
 	return errors.Join(err, CheckOutage("SweepOutage", s.Outage))
 }
 
-func (s *Settings[Option]) allowances() (all []Allowance, err error) {
+func (s *Settings[Option]) allowances() (all []Selector, err error) {
 	for _, entry := range s.Allow {
-		a, err := ParseAllowance(entry, cell.VerdictOutcomesAnd(cell.Undecided, cell.InDoubt, cell.ProgramFailed, cell.Hung, cell.NotReached, cell.CouldNotRun))
+		a, err := ParseSelector(entry, cell.VerdictOutcomesAnd(cell.Undecided, cell.InDoubt, cell.ProgramFailed, cell.Hung, cell.NotReached, cell.CouldNotRun))
 		if err != nil {
 			return nil, fmt.Errorf("SweepAllow %w", err)
 		}

@@ -10,7 +10,6 @@ import (
 	"strings"
 
 	"github.com/fencepostmq/fencepost/internal/lists"
-	"github.com/fencepostmq/fencepost/internal/sweep/faults"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
@@ -72,7 +71,6 @@ func (p *Project) Scenario() string {
 	for _, key := range sweepKeys {
 		p.writeKey(&out, "  ", key)
 	}
-	fmt.Fprintf(&out, "  # forbid: [%s]  # newer faults, which fail a sweep only if named; first read fencepost docs cells#faults-that-only-warn\n", strings.Join(faults.ThatOnlyWarn(), ", "))
 	return out.String()
 }
 

@@ -13,6 +13,8 @@ import (
 var migrations = []migration{
 	{key: "unknown-producer", value: "refuse", to: RejectUnknown},
 
+	{key: "sweep.forbid", value: "any-block", to: "blocked"},
+
 	// Confinement and copies prevent what these were about.
 	{key: "sweep.confine-sockets"},
 	{key: "sweep.require-copy"}, // but see keepRequiredCopies

@@ -51,7 +51,7 @@ func ResultOf(b *baseline.Baseline, cells []*recording.Recording, experiments ..
 	r := &result.Result{Command: []string{"billing"}, Planned: len(cells)}
 	r.Describe(b)
 	for _, rec := range cells {
-		r.Cells = append(r.Cells, result.Judge(rec, b, result.Excuses{}))
+		r.Cells = append(r.Cells, result.Judge(rec, b, result.Policy{}))
 	}
 	var topics result.TopicUse
 	watch := topics.Watch(nil)
@@ -72,7 +72,7 @@ func ResultOf(b *baseline.Baseline, cells []*recording.Recording, experiments ..
 		}
 		return runs
 	})
-	o.conclude(r, b, chosenFor(trials, cells), left, &topics)
+	o.conclude(r, b, chosenFor(trials, cells), left, &topics, nil)
 	r.Summarize()
 	return r
 }

@@ -89,6 +89,6 @@ func (s *session) breaksOnlyExtracted(b *baseline.Baseline, trials []trial.Trial
 	s.notice("running " + t.Name() + " again, with the jar as you have built it")
 	given := s.newScheduler(s.ctx, b, 1, 0)
 	defer given.stop()
-	given.excused, given.times = s.options.excuses(earlier), 1
+	given.policy, given.times = s.options.policy(b.Spec, earlier), 1
 	return !given.runCell(given.ctx, t).Breaks && s.ctx.Err() == nil
 }

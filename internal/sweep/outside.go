@@ -3,7 +3,6 @@ package sweep
 import (
 	"context"
 	"fmt"
-	"slices"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/model/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
@@ -20,7 +19,7 @@ func (s *session) outside(ctx context.Context) (notes []string) {
 // reportOutside adds those notes to a result, and to the error of the sweep. A rejected statement or a role that stays is often its cause.
 func (s *session) reportOutside(ctx context.Context, r *result.Result, err error) error {
 	for _, sentence := range s.outside(ctx) {
-		r.Notes = append(r.Notes, note.Note{Name: note.Outside, Text: sentence, Forbidden: slices.Contains(s.options.Forbid, note.Outside)})
+		r.AddNotes(s.options.policy(s.spec, nil), note.Note{Name: note.Outside, Text: sentence})
 		if err != nil {
 			err = fmt.Errorf("%w\n%s", err, sentence)
 		}

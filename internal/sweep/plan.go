@@ -69,6 +69,14 @@ func (o *Options) plan(b *baseline.Baseline) (chosen []trial.Trial, left []trial
 	if pattern, ok := o.atAnyPosition(all); ok {
 		return nil, nil, fmt.Errorf("no cell to run: the program has that fault only at another position, as after a change of its calls; sweep again without --only, or use --only %s", text.ShellWord(pattern))
 	}
+	sent := fmt.Sprintf("the program sends %d Produce, %d InitProducerId, %d OffsetCommit and %d EndTxn requests", w.Produces, w.Inits, w.Commits, w.TxnEnds)
+	switch isSelected := len(o.Only)+len(o.Skip) > 0; {
+	case b.Program == spec.Application && len(all) == 0:
+		return nil, left, noCellError("no cell to run, because the sweep sees no write to the broker or to a dependency: name the database or the API with --dependency; " +
+			"no fault hits what only --effects shows")
+	case !isSelected:
+		return nil, slices.Concat(left, o.leftOut(b, all, nil)), noCellError("no cell to run: " + sent)
+	}
 	hint := ""
 	if b.Program == spec.Ends && slices.ContainsFunc(faults.PossibleServiceTrials(w.Brokers, w.Upstream), includesService) && len(o.Only) > 0 {
 		hint = "; the cells of a service need --service"
@@ -79,16 +87,16 @@ func (o *Options) plan(b *baseline.Baseline) (chosen []trial.Trial, left []trial
 	for _, u := range result.MergeReasons(result.WithoutGivenFlags(b.Spec, left)) {
 		hint += "\n  not tried: " + u.Text()
 	}
-	switch {
-	case b.Program == spec.Application && len(all) == 0:
-		return nil, nil, fmt.Errorf("no cell to run, because the sweep sees no write to the broker or to a dependency: name the database or the API with --dependency; "+
-			"no fault hits what only --effects shows%s", hint)
-	case b.Program == spec.Application:
+	if b.Program == spec.Application {
 		return nil, nil, fmt.Errorf("no cell to run; --list without --only prints the cells%s", hint)
 	}
-	return nil, nil, fmt.Errorf("no cell to run: the program sends %d Produce, %d InitProducerId, %d OffsetCommit and %d EndTxn requests%s",
-		w.Produces, w.Inits, w.Commits, w.TxnEnds, hint)
+	return nil, nil, fmt.Errorf("no cell to run: %s%s", sent, hint)
 }
+
+// A noCellError says why a program has no cell, whatever the user selects. It leaves the sweep undecided.
+type noCellError string
+
+func (e noCellError) Error() string { return string(e) }
 
 // planCells is plan with --quick.
 func (o *Options) planCells(b *baseline.Baseline, r *result.Result) ([]trial.Trial, []trial.Untried, error) {
@@ -113,8 +121,12 @@ func (o *Options) keepQuick(trials []trial.Trial, left []trial.Untried, r *resul
 	return quick, left, nil
 }
 
+// doubts are the names with which a user answers an undecided sweep. Such an answer must not take a kill from any cell.
+var doubts = []cell.Outcome{cell.Undecided, cell.Unproven, cell.Stalled, cell.Hung}
+
 // expectsKills reports whether the user holds a program to its promise when it is killed in a cell.
 func (o *Options) expectsKills(profile *trial.Profile, c cell.Cell) bool {
 	covers := func(pattern string) bool { return faults.MatchesKill(profile, c, pattern) }
-	return !slices.ContainsFunc(o.Skip, covers) && !slices.ContainsFunc(o.Allow, func(a ended.Allowance) bool { return covers(a.Pattern) })
+	allowsDamage := func(a ended.Selector) bool { return covers(a.Pattern) && !slices.Contains(doubts, a.Outcome) }
+	return !slices.ContainsFunc(o.Skip, covers) && !slices.ContainsFunc(o.Allow, allowsDamage)
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/play/runner"
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
@@ -65,7 +66,7 @@ func (s *session) playCells(b *baseline.Baseline, trials []trial.Trial, earlier 
 	s.runner.SetLimit(parallel)
 	cells := s.newScheduler(s.ctx, b, parallel, gap)
 	defer cells.stop() // no cell needs the runs that still go on
-	cells.excused = o.excuses(earlier)
+	cells.policy = o.policy(b.Spec, earlier)
 	s.head.takeOver(cells, trials)
 	cells.done = func(c *result.CellResult) {
 		if c.Fault == cell.Replay {
@@ -111,8 +112,9 @@ func (s *session) playCells(b *baseline.Baseline, trials []trial.Trial, earlier 
 	return trials, nil
 }
 
-func (o *Options) excuses(earlier *result.Result) result.Excuses {
-	return result.Excuses{Allowed: slices.Concat(o.Allow, result.AllowedBy(earlier)), Skipped: o.Skip, KnownBugs: result.KnownBugs(earlier), Forbidden: o.Forbid}
+// policy returns what the gate needs. The runs without faults must have ended.
+func (o *Options) policy(program *spec.Spec, earlier *result.Result) result.Policy {
+	return result.Policy{Allowed: o.Allow, Forbidden: o.forbidden, Skipped: o.Skip, Unproven: whyNothingIsProved(program)}.Since(earlier)
 }
 
 // runAgain runs the trials with some indexes once more, and adds those runs to their cells.

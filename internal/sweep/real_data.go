@@ -3,11 +3,11 @@ package sweep
 import (
 	"errors"
 	"fmt"
-	"slices"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/guard/confine"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/note"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
 )
 
@@ -17,7 +17,7 @@ import (
 func (s *session) reportRealData(r *result.Result) {
 	add := func(name string, warnings []string) {
 		for _, warning := range warnings {
-			r.Notes = append(r.Notes, note.Note{Name: name, Text: warning, Forbidden: slices.Contains(s.options.Forbid, name)})
+			r.AddNotes(s.options.policy(s.spec, nil), note.Note{Name: name, Text: warning})
 		}
 	}
 	add(note.Bypass, s.spec.Policy.ReachableOriginals())
@@ -30,6 +30,16 @@ func (s *session) reportRealData(r *result.Result) {
 			r.Untested = append(r.Untested, fmt.Sprintf("the program has not reached %s at %s", refusal.Database, refusal.To))
 		}
 	}
+}
+
+// whyNothingIsProved returns "", unless the runs without faults were kept from a database. Then the program has not run as in production.
+func whyNothingIsProved(program *spec.Spec) string {
+	for _, refusal := range program.Policy.UsualRefusals() {
+		if refusal.Database != "" {
+			return "even without faults the sweep has " + refusal.Text
+		}
+	}
+	return ""
 }
 
 // explainShared names the servers that the runs share, if the error may be due to them.

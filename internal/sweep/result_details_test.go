@@ -200,7 +200,7 @@ func TestBrokersThatProducerHasNotTried(t *testing.T) {
 		b, _ := relayThatLogs.learn(t)
 		b.Program, b.Profile.Brokers = spec.Ends, brokers
 		r := &result.Result{}
-		r.Conclude(b, nil, nil)
+		r.Conclude(b, nil, nil, result.Policy{})
 		if got := slices.ContainsFunc(r.NotTried, func(u trial.Untried) bool { return u.Flag == "--brokers 3" }); got != want {
 			t.Errorf("with %d brokers, not tried are %+v", brokers, r.NotTried)
 		}

@@ -51,7 +51,7 @@ func TestSavedLosses(t *testing.T) {
 		{design: "queue", bug: "pool", effects: true, only: list{"share_acknowledge/after/kill/first"}, says: list{"o-01", "only after its work is done"}},
 		{design: "queue", bug: "rejects-retries", effects: true, only: list{"share_acknowledge/before/kill/first"}, says: list{"reject only"}},
 		{design: "txn", bug: "no-rewind", only: list{"produce/before/fatal/first"}, says: list{"o-01", "seek back"}},
-		{design: "txn-renews", bug: "reads-on", only: list{"transaction-timeout"}, says: list{"o-01", "without being read again", "Produce to invoices, not committed", "PASSED"}},
+		{design: "txn-renews", bug: "reads-on", only: list{"transaction-timeout"}, says: list{"o-01", "without being read again", "Produce to invoices, not committed", "FAILED"}},
 		{design: "cooperative", bug: "forgets-late", input: "orders-12.jsonl", effects: true, broker: topic("orders", 2), only: list{"fetch/after/handover/first"}, says: list{"partitions that are revoked now"}},
 		{design: "batch", bug: "skips-the-rest", as: "batch-skips-at-tombstone", effects: true, only: list{"tombstone"}, says: list{"o-02", "go on with the rest of the batch"}},
 		{design: "batches", bug: "only-when-full", effects: true, only: list{"alone"}, says: list{`"o-01" (line 1)`}},
@@ -96,7 +96,7 @@ func TestSavedOtherOutcomes(t *testing.T) {
 	fatal := list{"fatal"}
 	checkSweeps(t, []recordedSweep{
 		{design: "ledger", bug: "reads-aborted", effects: true, only: list{"input/before/aborted/first"}, outcome: cell.Unexpected, says: list{"read_committed"}},
-		{design: "relay", bug: "stalls", only: fatal, outcome: cell.Stalled, says: list{"PASSED"}},
+		{design: "relay", bug: "stalls", only: fatal, outcome: cell.Stalled, says: list{"UNDECIDED"}},
 		{design: "tracker", bug: "counts-offsets", effects: true, only: list{"gaps"}, outcome: cell.Stalled, says: list{"FAILED", "do not wait for the next offset"}},
 		{design: "forward", bug: "retries-without-amount", only: fatal, outcome: cell.WrongValue, says: list{"--ignore invoices.value.cents"}},
 		{design: "forward", bug: "gives-up", only: fatal, outcome: cell.Undecided, says: list{"--given-up results"}},

@@ -4,7 +4,10 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/cell"
+	"github.com/fencepostmq/fencepost/internal/ended"
+	"github.com/fencepostmq/fencepost/internal/sweep/faults"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/note"
+	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
 )
 
 var deliveries = recordedSweep{
@@ -24,8 +27,12 @@ func TestSavedStock(t *testing.T) {
 
 func TestArchiveOfDeliveriesPasses(t *testing.T) {
 	program, all := deliveries.load(t)
-	r := judge(t, program, all)
-	r.Conclude(calibrate(t, program, all), nil, list{note.Resent, note.Undecided})
+	b := calibrate(t, program, all)
+	policy := result.Policy{Forbidden: []ended.Selector{{Pattern: note.Resent}, {Pattern: string(cell.Undecided)}}}
+	r := &result.Result{Cells: []result.CellResult{result.Judge(cellsOf(all)[0], b, policy)}}
+	planned, _ := faults.Plan(&b.Profile)
+	r.Conclude(b, planned, nil, policy)
+	r.Summarize()
 	if !r.Passed() || r.Undecided != 1 {
 		t.Errorf("%d cells are undecided, with the notes %v; want one, and a pass", r.Undecided, r.Notes)
 	}

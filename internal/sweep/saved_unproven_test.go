@@ -10,7 +10,7 @@ import (
 // holds puts the account 7002 on hold at the bad record, and so does not book b-04, b-07 and b-10.
 var holds = recordedSweep{
 	design: "holds", input: "entries.jsonl", schema: "on_purpose.sql", only: list{"unstorable"}, outcome: cell.Lost,
-	says: list{"PASSED", "this only warns", "to fail for this: --forbid unproven"},
+	says: list{"UNDECIDED", "this proves no bug", "--allow unstorable=unproven"},
 }
 
 func TestSavedUnproven(t *testing.T) {

@@ -25,7 +25,7 @@ type scheduler struct {
 	stop     context.CancelFunc // ends its runs, and lets none begin
 	runner   *runner.Runner
 	at       play.Setting
-	excused  result.Excuses
+	policy   result.Policy
 	failFast bool
 	parallel int           // the cells that have begun, and have no result yet
 	gap      time.Duration // between two starts

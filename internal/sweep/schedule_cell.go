@@ -176,12 +176,12 @@ func (s *scheduler) playOnce(ctx context.Context, b *baseline.Baseline, t trial.
 	rec.Refused = b.Spec.Policy.Unusual(rec.Refused) // not sooner, because the cell may have ended before the runs without faults
 	if err != nil {
 		rec.Error = err.Error()
-		return result.Judge(rec, b, s.excused), rec
+		return result.Judge(rec, b, s.policy), rec
 	}
-	r := result.Judge(rec, b, s.excused)
+	r := result.Judge(rec, b, s.policy)
 	if wait := judge.LateWait(r.Breaking(), rec, b); wait > 0 {
 		rec.Late = s.lateOutputs(b, wait)
-		r = result.Judge(rec, b, s.excused)
+		r = result.Judge(rec, b, s.policy)
 	}
 	if s.recorded != nil {
 		s.recorded(rec)

@@ -31,7 +31,7 @@ func TestRunThatFails(t *testing.T) {
 		{cell.Kill, true, cell.CouldNotRun},
 	} {
 		rec := &recording.Recording{Cell: cell.New("fetch", cell.After, c.fault, cell.First, ""), Reached: c.reached, Error: "--effects ended with exit code 5"}
-		r := result.Judge(rec, &baseline.Baseline{Spec: &spec.Spec{}, Program: spec.Service}, result.Excuses{})
+		r := result.Judge(rec, &baseline.Baseline{Spec: &spec.Spec{}, Program: spec.Service}, result.Policy{})
 		if r.Outcome != c.want || r.Breaks != (c.want == cell.CouldNotRun) || !strings.Contains(r.Report+r.Note, rec.Error) {
 			t.Errorf("%s, reached=%v: got %s, breaks=%v: %s", c.fault, c.reached, r.Outcome, r.Breaks, r.Report)
 		}

@@ -13,6 +13,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/faults"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/program/httpfile"
@@ -25,8 +26,8 @@ type Selection struct {
 	Shard      Shard
 	Quick      bool // only the cells that find the most bugs
 
-	needed    []string // the cells that have shown a bug in an earlier report
-	forbidden []string // the values of --forbid; one with the name of a fault asks for its cells
+	needed    []string         // the cells that have shown a bug in an earlier report
+	forbidden []ended.Selector // one that spells a fault out asks for its cells
 }
 
 // Includes reports whether the patterns choose a cell.
@@ -56,9 +57,11 @@ func (s Selection) hasTimeFor(t trial.Trial) bool {
 
 // requests reports whether a pattern that matches the cell spells out a word.
 func (s Selection) requests(c cell.Cell, word string) bool {
-	return slices.ContainsFunc(s.Only, func(p string) bool {
-		return c.Matches(p) && slices.Contains(strings.Split(cell.WithoutKind(p), "/"), word)
-	})
+	return slices.ContainsFunc(s.Only, func(pattern string) bool { return spellsOut(pattern, c, word) })
+}
+
+func spellsOut(pattern string, c cell.Cell, word string) bool {
+	return c.Matches(pattern) && slices.Contains(strings.Split(cell.WithoutKind(pattern), "/"), word)
 }
 
 // includesTrial reports whether a cell of any program runs, whatever the other cells show.
@@ -90,7 +93,8 @@ func (s Selection) selectsService(profile *trial.Profile, t trial.Trial) bool {
 		return false
 	}
 	namesKind := func(pattern string) bool { return t.Kind != "" && cell.KindIn(pattern) != "" && t.Matches(pattern) }
-	isRequested := s.requests(t.Cell, t.Fault) || slices.ContainsFunc(s.Only, namesKind) || slices.Contains(s.forbidden, t.Fault)
+	forbidsFault := func(f ended.Selector) bool { return spellsOut(f.Pattern, t.Cell, t.Fault) }
+	isRequested := s.requests(t.Cell, t.Fault) || slices.ContainsFunc(s.Only, namesKind) || slices.ContainsFunc(s.forbidden, forbidsFault)
 	return s.Includes(t.Cell) && (t.IsFirst() || s.requests(t.Cell, t.Position)) && (!isOnRequest || isRequested)
 }
 
@@ -193,13 +197,22 @@ var routePattern = text.Regexp(`(^|[/:])(` + strings.Join(httpfile.Methods, "|")
 
 func withAnyRoute(pattern string) string { return routePattern().ReplaceAllString(pattern, "${1}POST") }
 
-// ParseAllowance reads PATTERN[=OUTCOME].
-func ParseAllowance(p *spec.Program, spec string) (ended.Allowance, error) {
-	a, err := ended.ParseAllowance(spec, cell.OutcomeNames())
+// ParseSelector reads a value of --allow or --forbid.
+func ParseSelector(p *spec.Program, entry string) (ended.Selector, error) {
+	names := slices.Concat(cell.OutcomeNames(), []string{string(cell.Unproven)})
+	selector, err := ended.ParseSelector(entry, slices.Concat(names, note.Names))
 	if err != nil {
-		return a, err
+		_, name, _ := strings.Cut(entry, "=")
+		return selector, fmt.Errorf("%q: unknown outcome %q: want %s, or a note of fencepost docs reports#notes", entry, name, strings.Join(names, ", "))
 	}
-	return a, CheckPattern(p, a.Pattern)
+	if selector.IsName(names) || selector.IsName(note.Names) {
+		return selector, nil
+	}
+	err = CheckPattern(p, selector.Pattern)
+	if err != nil && selector.Outcome == "" {
+		err = fmt.Errorf("%w; it is no outcome or note either, such as stalled or blocked", err)
+	}
+	return selector, err
 }
 
 // leftOut returns the trials of a plan that do not run, apart from those at later requests.
@@ -231,9 +244,6 @@ func (s Selection) leftOut(b *baseline.Baseline, plan, chosen []trial.Trial) (le
 // offerOf returns the entry for a fault that runs only on request.
 func offerOf(f *faults.Fault, b *baseline.Baseline) trial.Untried {
 	offer := trial.Untried{What: f.Tried, Flag: "--only '*' --only " + f.Name}
-	if f.OnlyWarns {
-		offer.Flag += " --forbid " + f.Name
-	}
 	if f.WhyRequest != nil {
 		offer.Why = f.WhyRequest(b)
 	}

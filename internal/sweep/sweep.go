@@ -16,7 +16,6 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/ended"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
-	"github.com/fencepostmq/fencepost/internal/sweep/faults"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
@@ -32,8 +31,8 @@ import (
 type Options struct {
 	spec.Program
 	Selection
-	Allow    []ended.Allowance
-	Forbid   []string // names of notes, and of faults that only warn
+	Allow    []ended.Selector
+	Forbid   []string // selectors, see ParseSelector
 	FailFast bool
 	Earlier  string   // the file with the JSON report of an earlier sweep, whose bugs break no cell
 	Repeat   int      // how often each cell runs; 0 for once, and one cell of each cause twice
@@ -84,12 +83,15 @@ const DefaultDelay = ended.DefaultDelay
 // MaxRepeat is the limit of Options.Repeat.
 const MaxRepeat = 1000
 
+// check returns an error for an invalid option, and parses Forbid.
 func (o *Options) check() error {
-	names := slices.Concat(note.Names, faults.ThatOnlyWarn())
-	for _, name := range o.Forbid {
-		if !slices.Contains(names, name) {
-			return fmt.Errorf("invalid --forbid %q: want %s", name, text.JoinOr(names))
+	o.forbidden = nil
+	for _, entry := range o.Forbid {
+		selector, err := ParseSelector(&o.Program, entry)
+		if err != nil {
+			return fmt.Errorf("--forbid %w", err)
 		}
+		o.forbidden = append(o.forbidden, selector)
 	}
 	if o.Repeat < 0 || o.Repeat > MaxRepeat {
 		return fmt.Errorf("invalid --repeat %d: want 1 to %d", o.Repeat, MaxRepeat)
@@ -130,7 +132,6 @@ func run(ctx context.Context, o Options, r *result.Result) (err error) {
 		return err
 	}
 	began := time.Now()
-	o.forbidden = o.Forbid
 	var earlier *result.Result
 	if o.Earlier != "" {
 		var err error
@@ -186,12 +187,17 @@ func (s *session) sweep(began time.Time, earlier *result.Result, topics *result.
 	}
 	s.describe(b, r)
 	trials, left, err := o.planCells(b, r)
+	if none, ok := errors.AsType[noCellError](err); ok {
+		r.AddNotes(o.policy(b.Spec, earlier), note.Note{Name: note.NoCell, Text: none.Error()})
+		o.conclude(r, b, nil, left, topics, earlier)
+		return nil
+	}
 	if err != nil {
 		return err
 	}
 	if o.List {
 		s.list(b, trials, began, r)
-		o.conclude(r, b, trials, left, topics)
+		o.conclude(r, b, trials, left, topics, earlier)
 		return nil
 	}
 	trials, err = s.play(b, trials, earlier, r)
@@ -204,12 +210,12 @@ func (s *session) sweep(began time.Time, earlier *result.Result, topics *result.
 	if earlier != nil {
 		r.CompareWith(earlier, o.Earlier, o.cellNames(b), s.ctx.Err() == nil && len(r.NotRun) == 0)
 	}
-	o.conclude(r, b, trials, left, topics)
+	o.conclude(r, b, trials, left, topics, earlier)
 	return nil
 }
 
 // conclude sets what the chosen trials cover, and what the sweep has left out.
-func (o *Options) conclude(r *result.Result, b *baseline.Baseline, chosen []trial.Trial, left []trial.Untried, topics *result.TopicUse) {
+func (o *Options) conclude(r *result.Result, b *baseline.Baseline, chosen []trial.Trial, left []trial.Untried, topics *result.TopicUse, earlier *result.Result) {
 	plan := result.Plan{Chosen: chosen}
 	plan.All, _ = o.allTrials(b)
 	if b.Program.KeepsRunning() {
@@ -221,5 +227,5 @@ func (o *Options) conclude(r *result.Result, b *baseline.Baseline, chosen []tria
 		r.Untested = append(r.Untested, flag+" matches no cell of the program; "+sweepAgain)
 		left = append(left, trial.Untried{What: flag, Why: "the program has no such cell", IsUntested: true})
 	}
-	r.Conclude(b, left, o.Forbid)
+	r.Conclude(b, plan.All, left, o.policy(b.Spec, earlier))
 }

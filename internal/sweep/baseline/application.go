@@ -161,7 +161,7 @@ func CalibrateApplication(learned *Baseline, x, y *recording.Recording) (*Baseli
 	}
 	b.Outputs, b.Trivia = a.describe(b.Profile.Requests), triviaOf(x)
 	b.Notes = append(b.Notes, note.OfRequests(s, x)...)
-	b.findFailingWrites(x, y)
+	b.findWrites(x, y)
 	b.Notes = slices.Concat(b.Notes, a.noEffectNotes(), b.describeBackground(x), b.noRecordNotes())
 	return b, nil
 }

@@ -49,6 +49,8 @@ type Baseline struct {
 	Cost     process.Usage
 	Notes    []note.Note
 
+	WrittenDependencies []string // by their names; the writes at the start do not count
+
 	UsualLog logs.Usual // what the runs without faults have printed
 
 	// These are nil if outputs are not compared.
@@ -120,7 +122,7 @@ func Calibrate(s *spec.Spec, program spec.ProgramKind, a, b *recording.Recording
 	if program.KeepsRunning() {
 		base.findWaiting(a, b)
 		base.findExpiring(a)
-		base.findFailingWrites(a, b)
+		base.findWrites(a, b)
 		base.Notes = append(base.Notes, base.describeBackground(a)...)
 		base.HasUnnamedOutputs = hasUnnamedOutputs(s, a) || hasUnnamedOutputs(s, b)
 	}

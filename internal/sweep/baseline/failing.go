@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/fencepostmq/fencepost/internal/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
@@ -19,8 +20,9 @@ func (w FailingWrite) Note() note.Note {
 	return note.Note{Name: note.FailingCall, Text: fmt.Sprintf("even without faults %s of %s always gets %s", phrase.Quote(w.Text), phrase.NameOf(w.Process), w.Error)}
 }
 
-// findFailingWrites keeps the first of them. It skips the start of a run, where a CREATE TABLE may rightly fail each time.
-func (b *Baseline) findFailingWrites(x, y *recording.Recording) {
+// findWrites sets WrittenDependencies and FailingWrites. It skips the start of a run, where a CREATE TABLE may rightly fail each time.
+func (b *Baseline) findWrites(x, y *recording.Recording) {
+	b.WrittenDependencies = lists.Filter(b.Spec.DependencyNames(), isWrittenIn(recording.ActsAtWork(x)))
 	b.FailingWrites = failingWrites(recording.ActsAtWork(x), recording.ActsAtWork(y))
 	for _, w := range b.FailingWrites {
 		b.Notes = append(b.Notes, w.Note())
@@ -59,4 +61,10 @@ func (b *Baseline) IsNewFailure(a trace.Act) bool {
 		return false
 	}
 	return !slices.ContainsFunc(b.usualActs, func(usual trace.Act) bool { return usual.Shape == a.Shape && usual.Error == a.Error })
+}
+
+func isWrittenIn(acts []trace.Act) func(dependency string) bool {
+	return func(dependency string) bool {
+		return slices.ContainsFunc(acts, func(a trace.Act) bool { return a.Dependency == dependency && a.Writes && a.Applied })
+	}
 }

@@ -31,7 +31,7 @@ func newUnstorableFault() *Fault {
 // For example, it freezes an account at a huge amount, and then rightly skips the good records of that account.
 func newHugeNumbersFault() *Fault {
 	f := copiedInputFault(cell.HugeNumbers, unstorable.WithHugeNumbers)
-	f.Tried, f.OnlyWarns = cell.BadRecords[cell.HugeNumbers], true
+	f.Tried, f.Unproven = cell.BadRecords[cell.HugeNumbers], "a correct program may act on such a number"
 	f.OnRequest = func(*trial.Profile) bool { return true }
 	f.WhyRequest = func(b *baseline.Baseline) string {
 		if _, model := placeOfCopy(b); copyOf(b, model, unstorable.WithBadTexts).HasBadText {

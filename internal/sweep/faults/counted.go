@@ -28,7 +28,7 @@ var nouns = map[string]Noun{
 	faultSigterm:  {"SIGTERM", "SIGTERMs"},
 	FaultBacklog:  {"a backlog", "backlogs"},
 	faultGaps:     {"gaps in the offsets", "inputs with gaps in the offsets"},
-	faultResent:   {"an event sent again", "events sent again"},
+	cell.Resent:   {"an event sent again", "events sent again"},
 	faultAborted:  {"an aborted input record", "aborted input records"},
 	faultDisturb:  {"a run with --disturb", "runs with --disturb"},
 	cell.KeyOrder: {"a check of the order", "checks of the order"},

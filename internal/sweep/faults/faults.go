@@ -18,7 +18,6 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/model/story"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
-	"github.com/fencepostmq/fencepost/internal/text"
 )
 
 // table is the table of all faults, in the order of a report.
@@ -110,9 +109,8 @@ type Fault struct {
 	TwoInstances bool
 	Slow         bool // its cells start first
 
-	// OnlyWarns says that nothing in its cells fails a sweep, unless --forbid has its name. Every new kind of fault must have it,
-	// because no test of ours shows that all correct programs pass its cells.
-	OnlyWarns bool
+	// Unproven says why a correct program may have any damage in its cells, or is "". See judge.Problem.
+	Unproven string
 
 	// Lenient reports whether a cell must not surprise a user whose sweep passes without it: what allows or skips a kill covers it, in front of
 	// a real cluster it runs only on request, and it is not reached if it cannot be set up. It may be nil.
@@ -122,10 +120,8 @@ type Fault struct {
 	Parts func(cell.Cell) []cell.Cell
 	// Wrong has the outcomes that are wrong in a lenient cell. If it is nil, all may be.
 	Wrong []cell.Outcome
-	// MayGiveUp says that a correct program may give the record up, as when the fault outlasts its retries. So --forbid does not count what its cells show.
+	// MayGiveUp says that a correct program may give the record up, as when the fault outlasts its retries. So a --forbid for what passes there has to name the cell.
 	MayGiveUp bool
-	// BlockNote names the note for a program that stops at the bad record, if that is not note.Blocked. It can be forbidden in spite of MayGiveUp.
-	BlockNote string
 	// TestsRetries says that a cell finds the mistakes of a program that has learned to retry, such as retrying a bad record for ever.
 	TestsRetries bool
 	// OnRequest reports whether the cells run only if a pattern or --forbid names the fault. It may be nil.
@@ -186,16 +182,6 @@ var endedFaults = []*Fault{
 // All returns the faults of every kind of program.
 func All() []*Fault { return slices.Concat(table, endedFaults) }
 
-// ThatOnlyWarn returns the names of the faults that fail a sweep only as values of --forbid.
-func ThatOnlyWarn() (names []string) {
-	for _, f := range All() {
-		if f.OnlyWarns {
-			names = text.AppendNew(names, f.Name)
-		}
-	}
-	return names
-}
-
 // Of returns the fault of a cell. Two faults may share a name, such as the outage of a partition and of a dependency. Then Owns decides.
 // An earlier report may have an unknown fault, which counts as a failure.
 func Of(c cell.Cell) *Fault {
@@ -229,7 +215,7 @@ func ScriptOf(b *baseline.Baseline, c cell.Cell) *play.Script {
 // RulesOf returns how a cell is judged.
 func RulesOf(b *baseline.Baseline, c cell.Cell) *judge.Rules {
 	f := Of(c)
-	rules := &judge.Rules{Moment: MomentOf(c, CallOf(&b.Profile, c)), Class: f.Class, MayGiveUp: f.MayGiveUp, BlockNote: f.BlockNote}
+	rules := &judge.Rules{Moment: MomentOf(c, CallOf(&b.Profile, c)), Class: f.Class, MayGiveUp: f.MayGiveUp, Unproven: f.Unproven}
 	if b.Program.KeepsRunning() { // for a program that ends, ended.Judge has the rules
 		rules.Aim, rules.Cause, rules.Judge, rules.Notes, rules.CopiedIDs = f.Aim, f.Cause, f.Judge, f.Notes, f.CopiedIDs
 		rules.IsLenient, rules.Wrong = f.IsLenient(c), f.Wrong

@@ -9,11 +9,13 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/program/pace"
 )
 
+// mayNeverOvertake is the doubt about input that falls behind. For example, a reply in a saga never comes before its request.
+const mayNeverOvertake = "only you know whether the records can come in this order"
+
 // lagFault lets a topic or a partition of the input fall behind. It needs no fault rule, because the sweep writes the input.
-// It only warns, because a reply in a saga can never overtake its request.
 var lagFault = &Fault{
 	Name: cell.Lag, Class: cell.ClassNone, Moment: "a part of the input fell behind", Tried: "input that falls behind", Applies: never,
-	OnlyWarns: true, Lenient: always, Slow: true, Judge: judge.Lag,
+	Unproven: mayNeverOvertake, Lenient: always, Slow: true, Judge: judge.Lag,
 	// A program may stop at an early record as it does at a bad one.
 	Aim: shortfall.Aim{Goal: pace.PastBadRecord, Compare: judge.HarmOfLag},
 	Cells: func(profile *trial.Profile) (all []trial.Trial, _ []trial.Untried) {

@@ -15,7 +15,7 @@ import (
 
 // relayLagFault fails a send of a relay, whose retry the next event with that key must not overtake.
 var relayLagFault = &Fault{
-	Name: cell.Lag, Class: cell.ClassFailure, Needs: trial.NeedsWrite, Tried: trial.LagTried, OnlyWarns: true, Lenient: always, Applies: never,
+	Name: cell.Lag, Class: cell.ClassFailure, Needs: trial.NeedsWrite, Tried: trial.LagTried, Lenient: always, Applies: never,
 	Moment:    "a send of " + trial.TheProcess + " failed, and the next request for that key came before the retry",
 	Owns:      func(c cell.Cell) bool { return isInApplication(c) && c.API == "produce" },
 	AtRequest: &AtRequest{Cells: relayLagCells},
@@ -38,7 +38,7 @@ func relayLagCells(profile *trial.Profile) (all []trial.Trial, _ []trial.Untried
 
 // consumerLagFault returns no records of one topic for a while, so that an event in another topic overtakes them.
 var consumerLagFault = &Fault{
-	Name: cell.Lag, Class: cell.ClassFailure, Tried: trial.LagTried, OnlyWarns: true, Lenient: always, Applies: never,
+	Name: cell.Lag, Class: cell.ClassFailure, Tried: trial.LagTried, Unproven: mayNeverOvertake, Lenient: always, Applies: never,
 	Moment:    "an event reached " + trial.TheProcess + " only after that of a later request",
 	Owns:      func(c cell.Cell) bool { return isInApplication(c) && c.API == "fetch" },
 	AtRequest: &AtRequest{Cells: consumerLagCells, Before: beginLag},

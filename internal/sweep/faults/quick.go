@@ -19,7 +19,7 @@ var (
 	quickInService = []string{
 		"produce/before/kill", "produce/before/fatal", "produce/after/disconnect", "offset_commit/before/kill", "share_acknowledge/*/kill", "end_txn/*/kill",
 		"end_txn/after/error", faultTxnTimeout, "fetch/after/pause", FaultBacklog, cell.Garbage, cell.EmptyObject, cell.Unstorable, cell.DeadLetter,
-		faultRetryTopic, faultLateRetry, faultResent, "input/before/lag",
+		faultRetryTopic, faultLateRetry, cell.Resent, "input/before/lag",
 	}
 	quickInApplication = []string{
 		"produce/before/kill", "produce/before/fatal", "end_txn/after/kill", "fetch/after/pause", FaultBacklog, cell.Garbage, cell.Twice, trial.SlowCommit, trial.LostUpdate,

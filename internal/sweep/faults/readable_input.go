@@ -6,7 +6,6 @@ import (
 	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 )
@@ -39,7 +38,7 @@ func readsJSON(profile *trial.Profile) bool {
 // records, as when one more order takes the last item. So the record first comes alone, and among good ones only if it is not accepted.
 func readableInputFault(name string, applies func(*trial.Profile) bool, recordFor func(*baseline.Baseline) readableRecord) *Fault {
 	f := badInputFault(name, nil)
-	f.Applies, f.AtRequest, f.MayGiveUp, f.BlockNote = applies, nil, true, note.AnyBlock
+	f.Applies, f.AtRequest, f.MayGiveUp = applies, nil, true
 	f.Aim.Compare = lostUnlessRegrouped
 	f.Parts = func(c cell.Cell) []cell.Cell {
 		return []cell.Cell{c.WithFault(c.API, c.Phase, cell.Garbage)}

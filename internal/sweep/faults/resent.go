@@ -16,14 +16,13 @@ import (
 )
 
 const (
-	faultResent = "resent"
 	resentTried = "an event that is sent again"
 )
 
 // resentFault sends a handled record again at a new offset, as an outbox relay does after its crash. If the program drops the copy, it gets
 // another after a restart. The first copy is the control of the second.
 var resentFault = &Fault{
-	Name: faultResent, Class: cell.ClassStop, Moment: "a handled record came again at a new offset, before and after a restart", Tried: resentTried,
+	Name: cell.Resent, Class: cell.ClassStop, Moment: "a handled record came again at a new offset, before and after a restart", Tried: resentTried,
 	Script: playResent, Judge: judge.ProblemsOfResent, Notes: judge.NotesOfResent, Slow: true, Lenient: always, Wrong: damage,
 	Applies: func(profile *trial.Profile) bool { return profile.Reads() && profile.ForbidsDuplicates },
 	Cells: func(profile *trial.Profile) ([]trial.Trial, []trial.Untried) {
@@ -33,7 +32,7 @@ var resentFault = &Fault{
 		case profile.LeavesBatch:
 			return nil, trial.NotTried(resentTried, "its last records may wait for a full batch; set its batch size to 1", "")
 		}
-		return trial.Scripted("input", cell.After, faultResent), nil
+		return trial.Scripted("input", cell.After, cell.Resent), nil
 	},
 }
 
@@ -75,7 +74,7 @@ func resendAfterRestart(p *play.Player) {
 	v := p.AwaitFor(p.Base.Pace.StallTime(t, true), func(v *stage.Snapshot) bool { return v.Fetched && v.Quiet >= t.Quiet })
 	resent.AfterRestart = p.Stage.Outputs.Look()
 	if first := resent.Copies[0]; !new(v.Inputs[first.Partition]).WasRepeated(first.Offset) {
-		sendCopy(p, faultResent)
+		sendCopy(p, cell.Resent)
 	}
 	awaitEffect(p)
 }

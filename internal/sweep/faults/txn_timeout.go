@@ -23,7 +23,7 @@ var txnTimeoutFault = &Fault{
 	Name: faultTxnTimeout, Class: cell.ClassFailure, Needs: trial.NeedsWrite, Moment: "a transaction timed out {}", Tried: txnTimeoutTried,
 	Applies: func(profile *trial.Profile) bool { return profile.TxnEnds > 0 },
 	Cells:   txnTimeoutCells, Script: playTxnTimeout, Cause: causeOfTxnTimeout,
-	OnlyWarns: true, Lenient: always, Wrong: damage, MayGiveUp: true,
+	Lenient: always, Wrong: damage, MayGiveUp: true,
 }
 
 // txnTimeoutCells has a cell for each of the two requests, because they get different errors. In version 2 of transactions, Java's

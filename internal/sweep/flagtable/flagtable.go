@@ -100,10 +100,10 @@ func (v *Values) Flags() []Flag {
 		{Name: "expect", Group: Outcomes, Field: new([]string), Usage: "expect `exactly-once|at-least-once` of all outputs, or of one topic or table, as in invoices=at-least-once; repeatable"},
 		{Name: "last", Group: Outcomes, Field: &v.Last, Single: true, Usage: "compare only the last value of each key in a topic, or one JSON field of that value, as `TOPIC[=FIELD]`; repeatable"},
 		{Name: "given-up", Group: Outcomes, Field: &v.GivenUp, Usage: "work is given up on purpose, and not lost, if the program writes it with the status `NAME`, or to a topic or table of that name; repeatable"},
-		{Name: "allow", Group: Outcomes, Field: &v.Allowed, Usage: "do not fail for the cells that match, as `PATTERN[=OUTCOME]`, such as kill=duplicated; repeatable"},
+		{Name: "allow", Group: Outcomes, Field: &v.Allowed, Usage: "let `WHAT` pass: cells, an outcome or a note, or CELLS=OUTCOME, such as kill=duplicated; repeatable"},
+		{Name: "forbid", Group: Outcomes, Field: &v.Forbid, Usage: "fail for `WHAT`, which is written as for --allow, such as blocked; repeatable"},
 
 		{Name: "verbose", Group: Reports, Field: &v.Verbose, Usage: "list each cell in the report, and say what was tried also if the sweep fails"},
-		{Name: "forbid", Group: Reports, Field: &v.Forbid, Usage: "fail if the report has the note `NAME`, such as any-block; repeatable"},
 		{Name: "baseline", Group: Reports, Field: &v.Earlier, Path: whole, Usage: "fail only for bugs that the JSON report `FILE` lacks"},
 
 		{Name: "quick", Group: Speed, Field: &v.Quick, Usage: "run only the cells that find the most bugs, for each kind of record"},
@@ -124,7 +124,7 @@ func (v *Values) Flags() []Flag {
 func (v *Values) Parsed() (sweep.Options, error) {
 	o := v.Options
 	for _, entry := range v.Allowed {
-		a, err := sweep.ParseAllowance(&v.Program, entry)
+		a, err := sweep.ParseSelector(&v.Program, entry)
 		if err != nil {
 			return o, fmt.Errorf("--allow %w", err)
 		}

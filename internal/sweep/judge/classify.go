@@ -108,17 +108,17 @@ func firstTooEarly(short *shortfall.Shortfall, r *recording.Recording) int {
 
 // A doubt is why a missing record is not called lost, and what would decide it.
 type doubt struct {
-	Why, Advice string
-	waitsIn     string // see Problem
-	isExempt    bool   // the same
-	awaitsInput bool   // the same
+	Why, Advice   string
+	waitsIn       string // see Problem
+	isBehindBlock bool   // the same
+	awaitsInput   bool   // the same
 }
 
 // The doubts that are the same in every run.
 var (
 	SilentGroup     = doubt{Why: "but a group that reads it never commits, so it may still be waiting", Advice: "let each group commit its offsets"}
 	unfilledBatch   = doubt{Why: "and not committed, also after a restart", Advice: "if the program writes only full batches, let it write the rest after some time", awaitsInput: true}
-	shiftedBatch    = doubt{Why: "and not committed, but the program has committed past the bad record", Advice: unfilledBatch.Advice, isExempt: true}
+	shiftedBatch    = doubt{Why: "and not committed, but the program has committed past the bad record", Advice: unfilledBatch.Advice, isBehindBlock: true}
 	uncommittedPart = doubt{Why: "but only in part, and the record is not committed", Advice: "let the program commit its offsets, so that a run shows when it is done with a record"}
 	storedElsewhere = doubt{Why: "but stored elsewhere, and the program did not run to its end", Advice: "let the program get past what has stopped it, so that it can finish its work"}
 )
@@ -191,6 +191,6 @@ func undecided(b *baseline.Baseline, f *compare.Finding, d doubt) Problem {
 	cause := phrase.MissingIn(f.Sink) + ", " + d.Why
 	return Problem{
 		Outcome: cell.Undecided, Sink: phrase.UserName(f.Sink), Records: f.Records, Names: NamesOf(f), Cause: cause, Advice: d.Advice, waitsIn: d.waitsIn,
-		Text: phrase.RecordsText(b.Spec.Input.Index, f) + ": " + cause, IsExempt: d.isExempt, awaitsInput: d.awaitsInput,
+		Text: phrase.RecordsText(b.Spec.Input.Index, f) + ": " + cause, IsBehindBlock: d.isBehindBlock, awaitsInput: d.awaitsInput,
 	}
 }

@@ -2,6 +2,7 @@
 package judge
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -33,7 +34,7 @@ type Rules struct {
 	CopiedIDs func(*baseline.Baseline) map[string]string // see faults.Fault
 
 	MayGiveUp bool   // the fault outlasts the retries of a correct program
-	BlockNote string // "" for note.Blocked
+	Unproven  string // see faults.Fault
 	IsLenient bool
 	Wrong     []cell.Outcome // the outcomes that are wrong in a lenient cell; nil for all
 }
@@ -83,6 +84,7 @@ func Decide(r *recording.Recording, b *baseline.Baseline, rules *Rules) *Decisio
 	doubtAfterRefusal(decision, r)
 	for i := range decision.Problems {
 		p := &decision.Problems[i]
+		p.Unproven = cmp.Or(p.Unproven, rules.Unproven)
 		p.Evidence = phrase.JoinClauses(p.Evidence, shorterInput(r, b))
 		if b.Program.KeepsRunning() {
 			p.completeAdvice()

@@ -33,7 +33,7 @@ func judgeEnded(decision *Decision, r *recording.Recording, b *baseline.Baseline
 	decision.Outcome = outcome
 	decision.Compared = len(ofOutputs) > 0 && (b.Compares() || outcome == cell.ExactlyOnce)
 
-	p := Problem{Outcome: outcome, IsWrong: d.Breaks, Warns: outcome == cell.Hung && !d.Breaks, Advice: adviceFor(r, d, v, b)}
+	p := Problem{Outcome: outcome, IsWrong: d.Breaks, Advice: adviceFor(r, d, v, b)}
 	if outcome == cell.ProgramFailed {
 		p.Text = fmt.Sprintf("the program ended with exit code %d", r.ExitCode)
 	}

@@ -1,7 +1,6 @@
 package judge
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -29,7 +28,7 @@ func problemsOfEnding(decision *Decision, r *recording.Recording, b *baseline.Ba
 	case stopsAtBadRecord:
 		p := blocked(r, differences.waitsIn)
 		p.Advice, p.Evidence = cause.AdviceForBlocked(r, b), firstFailure(r, b)
-		decision.Notes = append(decision.Notes, note.Note{Name: cmp.Or(rules.BlockNote, note.Blocked), Text: p.Text + "; to do: " + p.Advice})
+		decision.Notes = append(decision.Notes, note.Note{Name: note.Blocked, Text: p.Text + "; to do: " + p.Advice})
 		return []Problem{p}
 	case r.Ending == recording.Crashing:
 		return []Problem{{

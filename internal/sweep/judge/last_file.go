@@ -20,9 +20,7 @@ func doubtAfterRereading(decision *Decision, r *recording.Recording, b *baseline
 	decision.Notes = nil // --forbid would count the differences that they name
 	for i := range decision.Problems {
 		p := &decision.Problems[i]
-		if p.Outcome == cell.Undecided {
-			p.IsExempt = true
-		} else if !showsRepeat(p, b) {
+		if !showsRepeat(p, b) {
 			p.Unproven = "after its restart the program has read several files at once, and a correct one may then take another way"
 		}
 	}

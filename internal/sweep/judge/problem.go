@@ -34,9 +34,8 @@ type Problem struct {
 	Log       *logs.Quote  `json:"log,omitempty"`       // nil if the program has printed nothing new after the fault
 
 	Key             string           `json:"-"` // is equal for problems with one cause but no Mistake; "" to go by Cause and Advice
-	Warns           bool             `json:"-"` // it is a finding although it is not wrong
 	Unproven        string           `json:"-"` // why a correct program may have it, too, or ""
-	IsExempt        bool             `json:"-"` // from --forbid undecided, because the doubt comes only from a record that the sweep has added, or an order that it cannot keep
+	IsBehindBlock   bool             `json:"-"` // it is undecided only because a bad record has left a last batch incomplete
 	Reach           cause.Reach      `json:"-"`
 	LeadsToRetry    bool             `json:"-"` // its advice does, see cause.WithFailureRule
 	MayBeOnlyLogged bool             `json:"-"` // see failFailureRecords

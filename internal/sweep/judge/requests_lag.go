@@ -43,6 +43,9 @@ func judgeLag(decision *Decision, r *recording.Recording, b *baseline.Baseline) 
 			p.AddReason(c.Text)
 			continue
 		}
+		if !p.IsWrong {
+			p.Unproven = "no work is lost or repeated"
+		}
 		p.IsWrong = true // also a dead letter or a stall, because nothing is wrong with the early event
 		p.Mistake, p.Process, p.Reach, p.LeadsToRetry = c.Mistake, c.Process, c.Reach, false
 		p.ReplaceAdvice(c.Advice)

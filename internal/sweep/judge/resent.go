@@ -132,7 +132,7 @@ func doubtsAboutKeys(r *recording.Recording, b *baseline.Baseline) (all []Proble
 			continue
 		}
 		all = append(all, Problem{
-			Outcome: cell.Undecided, IsExempt: true, Sink: phrase.UserName(sink.Name),
+			Outcome: cell.Undecided, Sink: phrase.UserName(sink.Name),
 			Text: fmt.Sprintf("an event that is sent again is in %s again, with another value of %s; the sweep cannot tell a duplicate from a log of deliveries",
 				phrase.SinkName(sink.Name), compare.FieldName(sink.Name, key)),
 			Advice: fmt.Sprintf("if %s must have each event once, make its key from the event and not from the offset; if it logs each delivery, change nothing", phrase.SinkName(sink.Name)),

@@ -45,7 +45,7 @@ func coverage(r *result.Result) (all rows) {
 
 // background returns all rows apart from the limits, for the formats that have room for them.
 func background(r *result.Result) rows {
-	if passed(r) {
+	if !failed(r) {
 		return coverage(r)
 	}
 	return append(coverage(r), remarks(r)...)
@@ -67,7 +67,7 @@ func notTried(r *result.Result) (items []string) {
 		all = slices.Concat([]trial.Untried{{What: "kills", Why: "it ends by itself", Flag: "--service"}}, all)
 	}
 	for _, u := range all {
-		if u.LeftOutBy != "" || u.IsUntested && passed(r) { // the limits have it
+		if u.LeftOutBy != "" || u.IsUntested && !failed(r) { // the limits have it
 			continue
 		}
 		items = append(items, strings.Join(nonEmpty(after("in ", u.Process), u.Text()), ": "))

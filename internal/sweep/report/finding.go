@@ -23,22 +23,20 @@ func heading(r *result.Result, i int) string {
 		label = fmt.Sprintf("Bug %d%s", i+1, standing(f))
 	} else if f.Breaks {
 		label = "Error"
-	} else if isForbidden(f) {
-		label = "Forbidden"
+	} else if f.IsOpen {
+		label = "Undecided"
 	}
 	return label + ": " + harm(r, f) + " " + when(r, f)
 }
-
-// isForbidden reports whether a finding fails the sweep because of --forbid. A block is a finding only then.
-func isForbidden(f *result.Finding) bool { return f.Outcome == cell.Blocked }
 
 // harms say what happens at the outcomes that need no number.
 var harms = map[cell.Outcome]string{
 	cell.Unexpected: "an output appeared that should not exist", cell.WrongValue: "a wrong value was stored", cell.Stalled: "the program stalled",
 	cell.ProgramFailed: "the program failed", cell.Hung: "the program did not finish", cell.CouldNotRun: "the sweep could not finish its run",
-	cell.Blocked:                                  "a partition was blocked",
-	cell.Undecided:                                "the outputs may be wrong",
-	cell.OutcomeOfKind(verdict.WrongCount):        "the number of records changed",
+	cell.NotReached:                        "the fault did not happen",
+	cell.Blocked:                           "a partition was blocked",
+	cell.Undecided:                         "the outputs may be wrong",
+	cell.OutcomeOfKind(verdict.WrongCount): "the number of records changed",
 	cell.OutcomeOfKind(verdict.CommitUnconfirmed): "a commit was never confirmed",
 }
 
@@ -128,7 +126,7 @@ func (w *textWriter) finding(r *result.Result, i int) {
 	for _, line := range details(r, f) {
 		w.prose("  - ", line)
 	}
-	isWarning := !f.Breaks && !f.IsBug() && !isForbidden(f)
+	isWarning := !f.Breaks && !f.IsBug()
 	if !isWarning || r.Verbose || len(bugs(r)) == 0 { // beside a bug, a warning is short
 		w.course(f, r.Cell(f))
 		w.log(f, r.Cell(f))

@@ -31,6 +31,7 @@ func writeJSON(w io.Writer, r *result.Result) error {
 type jsonReport struct {
 	Conclusion string          `json:"result"`
 	Passed     bool            `json:"passed"`
+	State      result.State    `json:"state"`
 	Compared   []compare.Sink  `json:"compared,omitempty"`
 	Tried      []string        `json:"tried"`
 	NotTried   []trial.Untried `json:"not_tried"`
@@ -48,7 +49,7 @@ func newJSONReport(r *result.Result) jsonReport {
 	var overview textWriter
 	overview.line(conclusion(r))
 	overview.table(allRows(r))
-	return jsonReport{conclusion(r), passed(r), r.Compared, orEmpty(r.Tried), orEmpty(r.NotTried), orEmpty(r.Notes), overview.String(), &whole}
+	return jsonReport{conclusion(r), r.Passed(), r.State(), r.Compared, orEmpty(r.Tried), orEmpty(r.NotTried), orEmpty(r.Notes), overview.String(), &whole}
 }
 
 // orEmpty keeps a list from being null in JSON.
@@ -68,6 +69,8 @@ func outcomeOfSweep(r *result.Result) string {
 		return "the sweep of " + name + " was interrupted" + progress(r)
 	case r.Error != "":
 		return "the sweep of " + name + " failed" + progress(r)
+	case r.State() == result.Undecided:
+		return "the sweep of " + name + " is undecided: " + whyUndecided(r, "it")
 	case r.Listed != nil && forbidden(r) == "":
 		return listedCells(r, name)
 	case broken > 0 && r.Changes != nil:

@@ -103,21 +103,34 @@ func casesOfSweep(r *result.Result) (cases []junitCase) {
 		cases = append(cases, junitCase{Name: "sweep", Failure: message(line, r.Error)})
 	case r.Interrupted && (len(r.NotRun) == 0 || r.FailedFast):
 		cases = append(cases, junitCase{Name: "sweep", Error: message(resultLine(r), "")})
-	case len(r.Cells)+len(r.NotRun)+len(r.Listed) == 0: // Jenkins rejects a file without cases
+	case len(r.Cells)+len(r.NotRun)+len(r.Listed) == 0 && r.Passed(): // Jenkins rejects a file without cases
 		cases = append(cases, junitCase{Name: "sweep", Skipped: message("no cell to run", "")})
 	}
 	seen := make(map[string]int)
 	for _, n := range r.Notes {
-		if !n.Forbidden {
+		if !n.Forbidden && !n.IsOpen {
 			continue
 		}
 		name := "note/" + n.Name
 		if seen[n.Name]++; seen[n.Name] > 1 {
 			name += fmt.Sprintf("/%d", seen[n.Name])
 		}
-		cases = append(cases, junitCase{Name: name, Failure: message(n.Text, n.Text+" ("+n.Flag()+")")})
+		failure := message(n.Text, n.Text+" ("+n.Flag()+")")
+		if n.IsOpen {
+			failure = asUndecided(r, message(n.Text, n.Text))
+		}
+		cases = append(cases, junitCase{Name: name, Failure: failure})
 	}
 	return cases
+}
+
+// asUndecided returns the failure of a case that leaves the sweep undecided. A skipped case would leave the job green.
+func asUndecided(r *result.Result, m *junitMessage) *junitMessage {
+	m.Message = "UNDECIDED: " + m.Message
+	if q := r.Question; q != nil {
+		m.Text += text.PrintableLines("\n" + forbidLabel + ": " + q.Forbid + "\n" + allowLabel + ": " + q.Allow)
+	}
+	return m
 }
 
 // bugNumbers names the bugs of a cell by their numbers in the list of bugs, after a space.
@@ -159,6 +172,8 @@ func casesOfCells(r *result.Result) (cases []junitCase) {
 		m := message(string(c.Outcome)+": "+cmp.Or(shorten(c.Call), c.Rule, c.Name())+remark(&c)+bugNumbers(&c), strings.Join(nonEmpty(cellReport(c), findingsOfCell(r, &c), c.Note), "\n"))
 		if c.Breaks {
 			jc.Failure = m
+		} else if c.IsOpen {
+			jc.Failure = asUndecided(r, m)
 		} else if c.Outcome == cell.NotReached || c.Outcome == cell.Undecided || isExcused(&c) {
 			jc.Skipped = m
 		}
@@ -171,7 +186,7 @@ func casesOfCells(r *result.Result) (cases []junitCase) {
 		if r.FailedFast {
 			cases = append(cases, junitCase{Name: name, Skipped: message("not run, because of --fail-fast", "")})
 		} else {
-			cases = append(cases, junitCase{Name: name, Error: message("not run: "+whyFailed(r, typedName(r)), "")})
+			cases = append(cases, junitCase{Name: name, Error: message("not run: "+whyNotPassed(r, typedName(r)), "")})
 		}
 	}
 	return cases

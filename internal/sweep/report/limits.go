@@ -19,22 +19,24 @@ const (
 	warningColor = bold + ";" + yellow
 )
 
-// commandLabel is that of a row which never wraps, because the user pastes it.
-const commandLabel = "test with"
+const testWithLabel = "test with"
+
+// commandLabels are those of the rows that never wrap, because the user pastes them.
+var commandLabels = []string{testWithLabel, forbidLabel, allowLabel}
 
 // limits returns those rows, the most important last.
 func limits(r *result.Result) []row {
 	var all rows
-	if passed(r) {
+	if !failed(r) {
 		all = remarks(r)
 		all.add("allowed", "", allowed(r)...)
 		all.add("only counted", yellow, onlyCounted(r)...)
-		all.add("undecided", yellow, undecidedFindings(r)...)
+		all.add("not judged", yellow, undecidedFindings(r)...)
 	}
 	all.add("left out", yellow, deselected(r)...)
-	if passed(r) {
+	if !failed(r) {
 		all.add("UNTESTED", warningColor, untestedParts(r)...)
-		all.add(commandLabel, "", r.TestWith)
+		all.add(testWithLabel, "", r.TestWith)
 	}
 	all = append(all, changes(r)...)
 	for _, n := range r.Notes {
@@ -44,6 +46,7 @@ func limits(r *result.Result) []row {
 			all.add(warningLabel, warningColor, noteText(n))
 		}
 	}
+	all = append(all, question(r)...)
 	if cells := counted(len(r.NotRun), "cell"); cells != "" && r.FailedFast {
 		all.add("not run", "", cells+", because of --fail-fast")
 	} else if cells != "" {
@@ -59,8 +62,7 @@ func limits(r *result.Result) []row {
 func remarks(r *result.Result) (all rows) {
 	var texts []string
 	for _, n := range r.Notes {
-		if !n.Forbidden && !n.IsAboutRealData() {
-			n.Text = cmp.Or(n.Brief, n.Text)
+		if !n.Forbidden && !n.IsOpen && !n.IsAboutRealData() {
 			texts = text.AppendNew(texts, noteText(n))
 		}
 	}
@@ -105,7 +107,7 @@ func allowed(r *result.Result) (items []string) {
 	var outcomes []cell.Outcome
 	cells := map[cell.Outcome]int{}
 	for _, c := range r.Cells {
-		isToldElsewhere := isExcused(&c) || c.HasNote() || slices.Contains([]cell.Outcome{cell.ExactlyOnce, cell.NotReached, cell.Undecided}, c.Outcome)
+		isToldElsewhere := isExcused(&c) || c.IsOpen || slices.Contains([]cell.Outcome{cell.ExactlyOnce, cell.NotReached, cell.Undecided}, c.Outcome)
 		if !isToldElsewhere {
 			outcomes = text.AppendNew(outcomes, c.Outcome)
 			cells[c.Outcome]++
@@ -117,9 +119,10 @@ func allowed(r *result.Result) (items []string) {
 	return items
 }
 
+// undecidedFindings returns the doubts that leave no sweep undecided, or that the user accepts.
 func undecidedFindings(r *result.Result) (items []string) {
 	for i := range r.Findings {
-		if f := &r.Findings[i]; f.Outcome == cell.Undecided {
+		if f := &r.Findings[i]; f.Outcome == cell.Undecided && !f.IsOpen {
 			items = append(items, "the outputs may be wrong "+whenAll(r, f)+"; "+advice(f))
 		}
 	}

@@ -55,6 +55,9 @@ func golden(t *testing.T, name, got string) {
 
 // TestResultInAllFormats changes a sweep that has passed.
 func TestResultInAllFormats(t *testing.T) {
+	stalled := func(name string) string {
+		return "something went wrong under 1 fault, but no run proves that " + name + " has a bug"
+	}
 	for _, c := range []struct {
 		change             func(*result.Result)
 		inJSON, want, tone string
@@ -68,7 +71,11 @@ func TestResultInAllFormats(t *testing.T) {
 		{func(r *result.Result) { r.Cells[0].Outcome, r.Cells[1].Outcome = cell.NotReached, cell.NotReached }, "billing broke 0 of 2 cells; 2 were not reached",
 			"PASSED in 14 s: nothing fails the sweep, but no fault has shown that the outputs stay right", "warn"},
 		{func(r *result.Result) { r.Undecided, r.Cells[0].Outcome = 1, cell.Undecided }, "billing kept its promise, exactly once, in 1 of 2 cells; 1 is undecided",
-			`PASSED in 14 s: no record was lost or duplicated under 1 fault; for the other 1, see "undecided"`, "warn"},
+			`PASSED in 14 s: no record was lost or duplicated under 1 fault; for the other 1, see "not judged"`, "warn"},
+		{func(r *result.Result) { r.Cells[0].Outcome, r.Cells[0].IsOpen = cell.Stalled, true }, "the sweep of billing is undecided: " + stalled("it"),
+			"UNDECIDED in 14 s: " + stalled("billing"), "warn"},
+		{func(r *result.Result) { r.Cells, r.Notes = nil, []note.Note{{Name: note.NoCell, IsOpen: true}} }, "the sweep of billing is undecided: no fault was tried, because it has no cell",
+			"UNDECIDED in 14 s: no fault was tried, because billing has no cell", "warn"},
 		{func(r *result.Result) { r.Cells[0].Outcome = cell.NotReached }, "billing kept its promise, exactly once, in 1 of 2 cells; 1 was not reached",
 			`PASSED in 14 s: no record was lost or duplicated under 1 fault; for the other 1, see "note"`, "good"},
 		{func(r *result.Result) { r.Untested = []string{"relay got no cell", "mailer got no cell"} }, "billing kept its promise, exactly once, in 2 cells; but relay got no cell, and mailer got no cell",
@@ -91,7 +98,7 @@ func TestResultInAllFormats(t *testing.T) {
 			"FAILED in 14 s: the sweep stopped with an error after 2 of 2 cells", "bad"},
 	} {
 		t.Run(c.inJSON, func(t *testing.T) {
-			r, want, fails := results()["green"], c.want, c.tone == "bad"
+			r, want, fails := results()["green"], c.want, !strings.HasPrefix(c.want, "PASSED")
 			c.change(r)
 			code := map[string]string{"good": green, "warn": yellow, "bad": red}[c.tone]
 			if got := written(t, r, Text, true); !strings.HasSuffix(strings.TrimSuffix(got, lastLine(r)+"\n"), "\x1b[1;"+code+"m"+want+"\x1b[0m\n") {
@@ -102,6 +109,12 @@ func TestResultInAllFormats(t *testing.T) {
 			}
 			if got := written(t, r, HTML, false); !strings.Contains(got, `<h1 class="`+c.tone+`">`+html.EscapeString(want)+"<") {
 				t.Errorf("HTML: %s", got)
+			}
+			for _, format := range []Format{Text, JSON, JUnit, HTML} {
+				got := written(t, r, format, false)
+				if r.State() == result.Undecided && (strings.Contains(got, "PASSED") || !strings.Contains(strings.ToUpper(got), "UNDECIDED")) {
+					t.Errorf("%s of an undecided sweep: %s", format, got)
+				}
 			}
 			var suite junitSuite
 			if err := xml.Unmarshal([]byte(written(t, r, JUnit, false)), &suite); err != nil {

@@ -3,10 +3,10 @@ package report
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/cell"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
@@ -29,11 +29,11 @@ func title(r *result.Result) string {
 	return name
 }
 
-// resultLine returns the line with PASSED or FAILED. A list of cells has neither, unless something is wrong without faults.
+// resultLine returns the line with PASSED, UNDECIDED or FAILED. A list of cells has none, unless something is wrong without faults.
 func resultLine(r *result.Result) string {
 	switch {
-	case !passed(r):
-		return "FAILED" + after(" in ", duration(r)) + ": " + whyFailed(r, typedName(r))
+	case !r.Passed():
+		return strings.ToUpper(string(r.State())) + after(" in ", duration(r)) + ": " + whyNotPassed(r, typedName(r))
 	case r.Listed != nil:
 		return listedCells(r, typedName(r))
 	}
@@ -46,11 +46,6 @@ func resultLine(r *result.Result) string {
 	limits := nonEmpty(counted(len(r.Untested), "untested part"), counted(known, "known bug"), counted(len(bugs(r))-known, "unconfirmed bug"))
 	if slices.ContainsFunc(r.Cells, func(c result.CellResult) bool { return c.Outcome == cell.Blocked }) {
 		limits = append(limits, "a partition blocked by one record")
-	}
-	for _, name := range []string{cell.Lag, note.Unproven} {
-		if slices.ContainsFunc(r.Notes, func(n note.Note) bool { return n.Name == name }) {
-			limits = append(limits, "the note "+name)
-		}
 	}
 	if len(deselected(r)) > 0 {
 		limits = append(limits, "only some of the faults")
@@ -79,9 +74,11 @@ func duration(r *result.Result) string {
 	return fmt.Sprintf("%.0f s", r.Seconds)
 }
 
-func whyFailed(r *result.Result, name string) string {
+func whyNotPassed(r *result.Result, name string) string {
 	isBroken := r.Broken > r.CouldNotRun
 	switch {
+	case r.State() == result.Undecided:
+		return whyUndecided(r, name)
 	case r.Interrupted:
 		return "the sweep was interrupted" + progress(r)
 	case r.Error != "":
@@ -136,10 +133,10 @@ func rowsOfOthers(r *result.Result) string {
 		case isRight(r, c) && c.IsTooShort():
 			labels = text.AppendNew(labels, `"not tried"`)
 		case isRight(r, c):
-		case c.Outcome == cell.NotReached, c.HasNote():
+		case c.Outcome == cell.NotReached:
 			labels = text.AppendNew(labels, `"note"`)
 		case c.Outcome == cell.Undecided:
-			labels = text.AppendNew(labels, `"undecided"`)
+			labels = text.AppendNew(labels, `"not judged"`)
 		default:
 			labels = text.AppendNew(labels, `"allowed"`)
 		}
@@ -181,8 +178,7 @@ func nonEmpty(all ...string) []string {
 	return slices.DeleteFunc(all, func(s string) bool { return s == "" })
 }
 
-// passed reports whether a report is green.
-func passed(r *result.Result) bool { return r.Passed() && len(r.NotRun) == 0 }
+func failed(r *result.Result) bool { return r.State() == result.Failed }
 
 func estimate(r *result.Result) string {
 	if r.EstimatedSeconds == 0 {

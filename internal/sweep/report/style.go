@@ -44,7 +44,7 @@ func (w *textWriter) table(rows []row) {
 	}
 	for _, row := range rows {
 		head := "  " + w.paint(row.color, fmt.Sprintf("%-*s", width, row.Label)) + "  "
-		if row.Label == commandLabel {
+		if slices.Contains(commandLabels, row.Label) {
 			w.line(head + row.Items[0])
 			continue
 		}
@@ -96,9 +96,9 @@ func colorOf(o cell.Outcome, breaks bool) string {
 // colorOfSweep is green only if the sweep has passed, has tested each part, and the program has met a fault in it.
 func colorOfSweep(r *result.Result) string {
 	switch {
-	case !passed(r):
+	case failed(r):
 		return red
-	case len(bugs(r)) > 0, len(r.Untested) > 0, r.Undecided > 0:
+	case !r.Passed(), len(bugs(r)) > 0, len(r.Untested) > 0, r.Undecided > 0:
 	case slices.ContainsFunc(r.Cells, func(c result.CellResult) bool { return c.Outcome != cell.NotReached }):
 		return green
 	}

@@ -23,20 +23,25 @@ func (p Style) outcome(c *result.CellResult, width int) string {
 	mark := "  "
 	if c.Breaks {
 		mark = "! "
+	} else if c.IsOpen {
+		mark = "? "
 	}
 	return mark + p.paint(colorOf(c.Outcome, c.Breaks), fmt.Sprintf("%-*s", width, c.Outcome))
 }
 
 // report ends with the result, because a terminal and the log of a CI server show the end.
 func (w *textWriter) report(r *result.Result) {
-	if passed(r) {
+	switch r.State() { // the summary of pytest or JUnit has only the first line
+	case result.Passed:
 		w.prose("", w.paint(bold, title(r)))
-	} else {
-		w.prose("", w.paint(bold, title(r)+": "+whyFailed(r, "it"))) // the summary of pytest or JUnit has only this line
+	case result.Undecided:
+		w.prose("", w.paint(bold, title(r)+": UNDECIDED, "+whyNotPassed(r, "it")))
+	case result.Failed:
+		w.prose("", w.paint(bold, title(r)+": "+whyNotPassed(r, "it")))
 		w.block(remarks(r))
 	}
 	bugCount, lastRows := len(bugs(r)), limits(r)
-	if bugCount > 0 && !passed(r) {
+	if bugCount > 0 && failed(r) {
 		lastRows = w.warnFirst(lastRows)
 	}
 	if r.Verbose {
@@ -81,7 +86,7 @@ func coverageInText(r *result.Result) rows {
 	switch {
 	case r.Verbose:
 		return coverage(r)
-	case !passed(r):
+	case failed(r):
 		return nil // the reader has a bug to fix first
 	case r.Listed != nil:
 		return coverage(withoutTrivia(r)) // the reader checks the description of the program

@@ -35,7 +35,7 @@ func TestAllowKeepsLossOfFurtherRun(t *testing.T) {
 	for why, d := range map[string]*design{"a later record overwrites it": readModelOf(6100009), "the program only logs it": designOf(2000037)} {
 		t.Run(why, func(t *testing.T) {
 			want := sweepDesign(t, d, only(name)).Cells[0]
-			s := sweepDesign(t, d, func(o *sweep.Options) { o.Only, o.Allow = []string{name}, []ended.Allowance{{Pattern: name}} })
+			s := sweepDesign(t, d, func(o *sweep.Options) { o.Only, o.Allow = []string{name}, []ended.Selector{{Pattern: name}} })
 			if !want.Breaks || !s.Passed() || s.Cells[0].Outcome != want.Outcome {
 				t.Errorf("want an allowed cell that is %s:\n%s", want.Outcome, s)
 			}
@@ -85,7 +85,7 @@ func failingSeed(t *testing.T, sweepSeed seedSweeper, n uint64) (seed uint64, br
 func hiddenByAllowance(t *testing.T, sweepSeed seedSweeper, seed uint64, broken []result.CellResult) (hidden []result.CellResult) {
 	s := sweepSeed(t, seed, func(o *sweep.Options) {
 		for _, c := range broken {
-			o.Allow = append(o.Allow, ended.Allowance{Pattern: c.Name()})
+			o.Allow = append(o.Allow, ended.Selector{Pattern: c.Name()})
 		}
 	})
 	for _, want := range broken {

@@ -117,8 +117,8 @@ func TestAllowCoversKinds(t *testing.T) {
 	tier.Need(t, tier.EndToEnd)
 	for pattern, passes := range map[string]bool{"STORE/before/cut/1": true, "kill": true, "@orders-6": true, "STORE/before/cut/1@1": false, "@orders-9": false} {
 		r := sweepDesign(t, withHandlers(table, byField, false, 1, skips), func(o *sweep.Options) {
-			allowance, err := sweep.ParseAllowance(&o.Program, pattern)
-			if o.Only, o.Allow = []string{"STORE/before/cut"}, []ended.Allowance{allowance}; err != nil {
+			allowance, err := sweep.ParseSelector(&o.Program, pattern)
+			if o.Only, o.Allow = []string{"STORE/before/cut"}, []ended.Selector{allowance}; err != nil {
 				t.Fatal(err)
 			}
 		})

@@ -151,12 +151,12 @@ func TestForbidShiftedBatch(t *testing.T) {
 
 // TestExcusedFromKills has a retry from memory, which only a kill loses.
 func TestExcusedFromKills(t *testing.T) {
-	allowance, err := sweep.ParseAllowance(new(spec.Program), "kill")
+	allowance, err := sweep.ParseSelector(new(spec.Program), "kill")
 	if err != nil {
 		t.Fatal(err)
 	}
 	r := sweepDesign(t, plain(design{OnFailure: retriesAside, RetryAfter: 3 * time.Second, Key: true}), func(o *sweep.Options) {
-		o.Only, o.Allow = []string{"STORE/before/cut/1"}, []ended.Allowance{allowance}
+		o.Only, o.Allow = []string{"STORE/before/cut/1"}, []ended.Selector{allowance}
 	})
 	if !r.Passed() || r.Cells[0].Restarts > 0 {
 		t.Error(r)

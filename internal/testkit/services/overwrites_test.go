@@ -144,11 +144,11 @@ func TestOldNamesOfDamage(t *testing.T) {
 		if r := sweepDesign(t, d, func(o *sweep.Options) { o.Only, o.Earlier = pattern, earlier }); !r.Passed() || r.Changes.Count(result.StillThere) != 1 {
 			t.Errorf("want a known bug:\n%s", r)
 		}
-		allowance, err := sweep.ParseAllowance(&spec.Program{}, "*="+string(c.old))
+		allowance, err := sweep.ParseSelector(&spec.Program{}, "*="+string(c.old))
 		if err != nil {
 			t.Fatal(err)
 		}
-		if r := sweepDesign(t, d, func(o *sweep.Options) { o.Only, o.Allow = pattern, []ended.Allowance{allowance} }); r.Passed() != c.allows {
+		if r := sweepDesign(t, d, func(o *sweep.Options) { o.Only, o.Allow = pattern, []ended.Selector{allowance} }); r.Passed() != c.allows {
 			t.Errorf("with %s allowed, want passed=%v:\n%s", c.old, c.allows, r)
 		}
 	}

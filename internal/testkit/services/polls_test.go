@@ -154,7 +154,7 @@ func TestPollPlan(t *testing.T) {
 func TestAllowedFailureCoversMidPoll(t *testing.T) {
 	d := plain(design{Sink: toTopic, OnFailure: skipsFailure})
 	for pattern, passes := range map[string]bool{"produce/before/fatal/first": true, "cut": false} {
-		s := sweepDesign(t, d, func(o *sweep.Options) { o.Only, o.Allow = []string{"mid-poll"}, []ended.Allowance{{Pattern: pattern}} })
+		s := sweepDesign(t, d, func(o *sweep.Options) { o.Only, o.Allow = []string{"mid-poll"}, []ended.Selector{{Pattern: pattern}} })
 		if s.Passed() != passes {
 			t.Errorf("--allow %s:\n%s", pattern, s)
 		}

@@ -144,9 +144,9 @@ func reportsDamage(c *result.CellResult, outputs []string) bool {
 // mistakeIn returns what is wrong with the result of a cell, or "".
 func (l *ledger) mistakeIn(c *result.CellResult) mistake {
 	switch {
-	case c.HasNote() && !l.isBroken() && l.Pending == nil:
+	case c.IsOpen && c.HasDamage() && !l.isBroken() && l.Pending == nil:
 		return falseNote
-	case c.HasNote():
+	case c.IsOpen && c.HasDamage():
 	case c.Breaks && !l.isBroken() && c.Kind != "":
 		return falseKindBreak
 	case c.Breaks && !l.isBroken():

@@ -174,6 +174,11 @@ func (p *Policy) list(includes func(*Refusal) bool) []*Refusal {
 // Refusals returns those of all runs, apart from Err.
 func (p *Policy) Refusals() []*Refusal { return p.list(func(*Refusal) bool { return true }) }
 
+// UsualRefusals returns those of Refusals that a run without faults has met.
+func (p *Policy) UsualRefusals() []*Refusal {
+	return p.list(func(r *Refusal) bool { return r.isUsual })
+}
+
 // rejectedWrite is the error of SQLite for a write to a file that it could only open for reading. Such a write makes no system call.
 const rejectedWrite = "attempt to write a readonly database"
 

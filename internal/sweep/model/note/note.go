@@ -1,4 +1,4 @@
-// Package note has the notes of a report: their names, which --forbid takes, and the texts that follow from a recording alone.
+// Package note has the notes of a report: their names, which --allow and --forbid take, and the texts that follow from a recording alone.
 package note
 
 import (
@@ -26,7 +26,6 @@ const (
 	EmptyTopic   = "empty-topic"
 	Uncommitted  = "uncommitted"
 	Blocked      = "blocked"
-	AnyBlock     = "any-block" // at a record that can be read; to forbid it also forbids Blocked
 	Stale        = "stale"
 	Teardown     = "teardown"
 	Bypass       = "bypass"
@@ -46,7 +45,7 @@ const (
 	Rebalance    = "rebalance"
 	Order        = "order"
 	Registry     = "registry"
-	Undecided    = string(cell.Undecided) // only if it is forbidden
+	NoCell       = "no-cell" // it leaves the sweep undecided
 
 	Differs        = "differs"
 	Background     = "background"
@@ -58,7 +57,6 @@ const (
 	TopicOrder     = "topic-order"
 	Keys           = "keys"
 	LowCommit      = "low-commit"
-	Unproven       = "unproven" // see judge.Problem
 
 	OriginalChanged = "original-changed"
 )
@@ -68,12 +66,12 @@ func (n Note) IsAboutRealData() bool {
 	return slices.Contains([]string{Bypass, Outside, OriginalChanged}, n.Name)
 }
 
-// Names lists the notes that can be forbidden.
+// Names lists the names of all notes.
 var Names = []string{
-	Unserved, UnknownTopic, EmptyTopic, Uncommitted, Blocked, Stale, Teardown, Bypass, Twice, NewTopic, Undecided,
+	Unserved, UnknownTopic, EmptyTopic, Uncommitted, Blocked, Stale, Teardown, Bypass, Twice, NewTopic, NoCell,
 	Repeated, GivenUp, StillFailing, Idle, FailingCall, Moved, Doubled, Registry, Outside,
 	NoEffect, NoConfirmation, Differs, Background, Expired, NoRecord, Sigterm, Rebalance, Order,
-	SharedKey, Resent, TopicOrder, Keys, Refused, LowCommit, OriginalChanged, AnyBlock, Unproven,
+	SharedKey, Resent, TopicOrder, Keys, Refused, LowCommit, OriginalChanged,
 }
 
 // WithoutFaults returns what the user should know about two runs without faults.
@@ -214,25 +212,21 @@ func uncommitted(r *recording.Recording) string {
 
 // A Note is something that the user wants to know, and that may be on purpose.
 type Note struct {
-	Name      string `json:"name"` // for --forbid
+	Name      string `json:"name"` // for --allow and --forbid
 	Text      string `json:"text"`
-	Forbidden bool   `json:"forbidden,omitempty"`
-	IsExempt  bool   `json:"-"` // --forbid does not count it, because only a fault has shown it at which a program may give up
+	Forbidden bool   `json:"forbidden,omitempty"` // it fails the sweep
+	IsOpen    bool   `json:"undecided,omitempty"` // it leaves the sweep undecided
 
-	Brief       string `json:"-"` // in place of Text where a finding tells the rest, or ""
-	ForbiddenBy string `json:"-"` // the value of --forbid, if that is not Name
+	IsExempt    bool   `json:"-"` // --forbid NAME does not count it, because only a fault has shown it at which a program may give up
+	ForbiddenBy string `json:"-"` // the value of --forbid
+	Dependency  string `json:"-"` // that NoCell is about, or "" for the whole program
 }
 
 // IsBlock reports whether a note says that a bad record blocks its partition.
-func (n Note) IsBlock() bool { return n.Name == Blocked || n.Name == AnyBlock }
+func (n Note) IsBlock() bool { return n.Name == Blocked }
 
 // Flag returns the flag that has forbidden a note, or else the one to advise.
-func (n Note) Flag() string {
-	if n.IsBlock() && !n.Forbidden {
-		return "--forbid " + AnyBlock
-	}
-	return "--forbid " + cmp.Or(n.ForbiddenBy, n.Name)
-}
+func (n Note) Flag() string { return "--forbid " + text.ShellWord(cmp.Or(n.ForbiddenBy, n.Name)) }
 
 // OfSideSink names a sink that gets more after a fault than without.
 func OfSideSink(sink string) Note {

@@ -71,13 +71,13 @@ func TestExcusesOfCombinedCells(t *testing.T) {
 		"one partition, allowed as that":          {run: endedRun(partialFatal, verdict.Missing, verdict.WrongCount), allow: "one-partition"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			excused := result.Excuses{Skipped: strings.Fields(c.skip), KnownBugs: []result.Bug{{Outcome: c.known, Class: cell.ClassFailure}}}
+			excused := result.Policy{Skipped: strings.Fields(c.skip), KnownBugs: []result.Bug{{Outcome: c.known, Class: cell.ClassFailure}}}
 			if c.allow != "" {
-				a, err := sweep.ParseAllowance(new(spec.Program), c.allow)
+				a, err := sweep.ParseSelector(new(spec.Program), c.allow)
 				if err != nil {
 					t.Fatal(err)
 				}
-				excused.Allowed = []ended.Allowance{a}
+				excused.Allowed = []ended.Selector{a}
 			}
 			if got := result.Judge(c.run, programThatEnds(0), excused); got.Breaks != c.breaks {
 				t.Errorf("%q breaks: %v, want %v", got.Outcome, got.Breaks, c.breaks)
@@ -104,11 +104,11 @@ func TestHangInLenientCell(t *testing.T) {
 	run := endedRun(outageBefore, verdict.Missing)
 	run.Ending = recording.TimedOut
 	for name, c := range map[string]struct {
-		allowed  []ended.Allowance
+		allowed  []ended.Selector
 		warnings int
-	}{"is a warning": {nil, 1}, "unless it is allowed": {[]ended.Allowance{{Pattern: "outage", Outcome: cell.Hung}}, 0}} {
+	}{"is a warning": {nil, 1}, "unless it is allowed": {[]ended.Selector{{Pattern: "outage", Outcome: cell.Hung}}, 0}} {
 		t.Run(name, func(t *testing.T) {
-			got := result.Judge(run, programThatEnds(0), result.Excuses{Allowed: c.allowed})
+			got := result.Judge(run, programThatEnds(0), result.Policy{Allowed: c.allowed})
 			if findings := result.FindingsOf([]result.CellResult{got}); got.Outcome != cell.Hung || got.Breaks || len(findings) != c.warnings {
 				t.Errorf("%q breaks: %v, with %d findings; want %d warnings", got.Outcome, got.Breaks, len(findings), c.warnings)
 			}
@@ -119,17 +119,17 @@ func TestHangInLenientCell(t *testing.T) {
 func TestOutageOfTopic(t *testing.T) {
 	ofAudit := cell.New("produce", cell.After, cell.LongOutage, cell.FirstIn+"audit", "")
 	for _, kinds := range [][]verdict.Kind{{verdict.Missing, verdict.WrongCount}, {verdict.ProbablyDuplicated}, {verdict.Reordered}} {
-		if got := result.Judge(endedRun(ofAudit, kinds...), programThatEnds(0), result.Excuses{}); got.Breaks {
+		if got := result.Judge(endedRun(ofAudit, kinds...), programThatEnds(0), result.Policy{}); got.Breaks {
 			t.Errorf("%q breaks without a surplus of records", kinds)
 		}
 	}
 	duplicate := []result.Problem{result.Breaking(judge.Problem{Outcome: cell.Duplicated, Sink: "orders"})}
 	earlier := &result.Result{Cells: []result.CellResult{{Cell: outageAfter, Problems: duplicate}}}
-	if all := result.AllowedBy(earlier); !ended.Allows(all, ofAudit, cell.Duplicated) || ended.Allows(all, outageAfter, cell.Duplicated) {
+	if all := (result.Policy{}).Since(earlier).Allowed; !ended.Allows(all, ofAudit, cell.Duplicated) || ended.Allows(all, outageAfter, cell.Duplicated) {
 		t.Errorf("a report with one outage allows %v, want only the outages of topics", all)
 	}
 	earlier.Cells = append(earlier.Cells, result.CellResult{Cell: ofAudit})
-	if all := result.AllowedBy(earlier); all != nil {
+	if all := (result.Policy{}).Since(earlier).Allowed; all != nil {
 		t.Errorf("a report in which the topic has passed allows %v", all)
 	}
 }

@@ -27,7 +27,7 @@ func TestAllow(t *testing.T) {
 		{"an allowed loss does not hide a duplicate", "drop=lost", []cell.Outcome{cell.Lost, cell.Duplicated}, cell.Duplicated},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			a, err := sweep.ParseAllowance(new(spec.Program), c.allow)
+			a, err := sweep.ParseSelector(new(spec.Program), c.allow)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -35,12 +35,12 @@ func TestAllow(t *testing.T) {
 			for _, o := range c.outcomes {
 				r.Problems = append(r.Problems, result.Breaking(judge.Problem{Outcome: o}))
 			}
-			if r.Regate(result.Excuses{Allowed: []ended.Allowance{a}}); r.Breaks != (c.want != "") || r.Breaks && r.Outcome != c.want {
+			if r.Regate(result.Policy{Allowed: []ended.Selector{a}}); r.Breaks != (c.want != "") || r.Breaks && r.Outcome != c.want {
 				t.Errorf("the outcome is %q, and breaks is %v; want %q", r.Outcome, r.Breaks, c.want)
 			}
 		})
 	}
-	_, err := sweep.ParseAllowance(new(spec.Program), "drop=gone")
+	_, err := sweep.ParseSelector(new(spec.Program), "drop=gone")
 	if want := `"drop=gone": unknown outcome "gone": want exactly once, falsely acknowledged, missing`; err == nil || !strings.HasPrefix(err.Error(), want) {
 		t.Errorf("got error %v, want %s...", err, want)
 	}

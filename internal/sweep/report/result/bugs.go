@@ -59,5 +59,5 @@ func (c *CellResult) HasBugs() bool { return len(c.bugs()) > 0 }
 
 // IsDecided reports whether a cell has shown if the program keeps its promise.
 func (c *CellResult) IsDecided() bool {
-	return c.Outcome != cell.NotReached && c.Outcome != cell.CouldNotRun && c.Outcome != cell.Undecided
+	return c.Outcome != cell.NotReached && c.Outcome != cell.CouldNotRun && c.Outcome != cell.Undecided && !c.IsOpen
 }

@@ -1,7 +1,6 @@
 package result
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 
@@ -16,7 +15,6 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trace"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
-	"github.com/fencepostmq/fencepost/internal/text"
 )
 
 // A CellResult is the result of one cell.
@@ -25,6 +23,7 @@ type CellResult struct {
 	Call        string        `json:"call,omitempty"` // the statement or request that a fault at a dependency hits
 	Outcome     cell.Outcome  `json:"outcome"`
 	Breaks      bool          `json:"breaks"`
+	IsOpen      bool          `json:"undecided,omitempty"`   // it leaves the sweep undecided
 	BrokeAgain  *bool         `json:"broke_again,omitempty"` // nil unless the cell ran once more
 	Runs        int           `json:"runs,omitempty"`        // with sweep.Options.Repeat
 	BrokenRuns  int           `json:"broken_runs,omitempty"` // the same
@@ -39,7 +38,7 @@ type CellResult struct {
 	FirstOutput string        `json:"first_output,omitempty"` // the same of its first process, which met the fault
 
 	verdict    string               // the beginning of Report, before the problems
-	onlyWarns  bool                 // see Fault.OnlyWarns
+	policy     Policy               // see Policy.inCell
 	handedOver bool                 // see isHandedOver
 	aimed      lists.Position       // see Recording
 	outlasted  bool                 // see Recording.OutlastedOutage
@@ -56,7 +55,7 @@ type CellResult struct {
 }
 
 // Judge decides whether a run breaks its cell, and why. It has no clock and no I/O.
-func Judge(r *recording.Recording, b *baseline.Baseline, excused Excuses) CellResult {
+func Judge(r *recording.Recording, b *baseline.Baseline, policy Policy) CellResult {
 	rules := faults.RulesOf(b, r.Cell)
 	rules.Moment += r.AddedFault()
 	v := judge.Decide(r, b, rules)
@@ -69,7 +68,7 @@ func Judge(r *recording.Recording, b *baseline.Baseline, excused Excuses) CellRe
 	if r.Cell.Fault == cell.Replay {
 		c.doubled = faults.DoubledIn(r, b)
 	}
-	c.conclude(v.Problems, excused.inCell(r.Cell, &b.Profile, rules.IsLenient))
+	c.conclude(v.Problems, policy.inCell(r.Cell, &b.Profile, rules.IsLenient))
 	c.findHandlers(r, b)
 	c.quoteLog(r, b)
 	c.bugsOfRuns = c.bugs()
@@ -77,8 +76,8 @@ func Judge(r *recording.Recording, b *baseline.Baseline, excused Excuses) CellRe
 }
 
 // conclude adds the problems of a run as the gate counts them, and sets the outcome and the report.
-func (c *CellResult) conclude(problems []judge.Problem, excused Excuses) {
-	c.gate(problems, excused)
+func (c *CellResult) conclude(problems []judge.Problem, policy Policy) {
+	c.gate(problems, policy)
 	c.describe()
 }
 
@@ -91,20 +90,6 @@ func (c *CellResult) describe() {
 	}
 	c.Report = strings.Join(slices.DeleteFunc(lines, func(l string) bool { return l == "" }), "\n")
 	c.setOutcome()
-}
-
-// HasNote reports whether a cell has found something that only warns, and that its note tells.
-func (c *CellResult) HasNote() bool {
-	return slices.ContainsFunc(c.Problems, func(p Problem) bool { return p.noteName != "" })
-}
-
-// noteOf returns the note about a problem that only warns.
-func (c *CellResult) noteOf(p *Problem) note.Note {
-	text := string(p.Outcome) + " when " + c.When() + ": " + cmp.Or(p.Text, "see the cell "+c.Name())
-	if p.Advice != "" {
-		text += "; to do: " + p.Advice
-	}
-	return note.Note{Name: p.noteName, Text: text, Brief: string(p.Outcome) + " when " + c.WhenBriefly() + "; see the warning"}
 }
 
 // HasAdvice reports whether Report says what to do.
@@ -130,21 +115,4 @@ func (c *CellResult) flakiness() int {
 		return brokeOnlyOnce
 	}
 	return brokeTwice
-}
-
-// movedNotes names the cells in which a record is moved.
-func movedNotes(cells []CellResult) []note.Note {
-	var names []string
-	for _, c := range cells {
-		if slices.ContainsFunc(c.Problems, func(p Problem) bool { return p.Outcome == cell.Moved }) {
-			names = append(names, c.Name())
-		}
-	}
-	switch len(names) {
-	case 0:
-		return nil
-	case 1:
-		return []note.Note{{Name: note.Moved, Text: "good records are moved in " + names[0]}}
-	}
-	return []note.Note{{Name: note.Moved, Text: "good records are moved in " + names[0] + " and " + text.Plural(len(names)-1, "other cell")}}
 }

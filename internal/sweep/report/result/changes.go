@@ -74,14 +74,6 @@ func tallyOf(cells []CellResult, matches func(*Problem) bool) tally {
 
 func (t tally) has(b Bug) bool { return len(t.cells[b]) > 0 }
 
-// KnownBugs returns the bugs of an earlier report, which may be nil.
-func KnownBugs(earlier *Result) []Bug {
-	if earlier == nil {
-		return nil
-	}
-	return tallyOf(earlier.Cells, (*Problem).IsBug).order
-}
-
 // CellsWithBugs returns the names of the cells in which an earlier report has a bug.
 func CellsWithBugs(earlier *Result) (names []string) {
 	for _, c := range earlier.Cells {
@@ -151,7 +143,7 @@ func (r *Result) CompareWith(earlier *Result, file string, plan []string, isEnde
 func (r *Result) changesSince(earlier *Result, file string, plan []string, isEnded bool) *Changes {
 	c := &Changes{File: file, Bugs: []Change{}, earlier: earlier}
 	c.InputChanged = r.Input != earlier.Input || !slices.Equal(r.InputTopics, earlier.InputTopics) || earlier.InputHash != "" && earlier.InputHash != r.InputHash
-	anyProblem := func(p *Problem) bool { return p.Outcome != cell.CouldNotRun }
+	anyProblem := func(p *Problem) bool { return p.Outcome != cell.CouldNotRun && !p.IsOpen }
 	before, now, seenBefore, seenNow := tallyOf(earlier.Cells, (*Problem).IsBug), tallyOf(r.Cells, (*Problem).IsBug), tallyOf(earlier.Cells, anyProblem), tallyOf(r.Cells, anyProblem)
 	for _, b := range seenNow.order {
 		change := Change{Bug: b, Status: BugNew, Cells: seenNow.cells[b]}

@@ -26,7 +26,7 @@ func namesOf(cells []CellResult) (names []string) {
 func sweepAfter(earlier *Result, cells ...CellResult) *Result {
 	r := &Result{Cells: cells}
 	for i := range cells {
-		cells[i].Regate(Excuses{KnownBugs: KnownBugs(earlier)})
+		cells[i].Regate(Policy{}.Since(earlier))
 	}
 	r.CompareWith(earlier, "known.json", namesOf(cells), true)
 	r.Summarize()

@@ -17,7 +17,7 @@ func TestReleasedReport(t *testing.T) {
 		t.Fatal(err)
 	}
 	want := []Bug{{cell.WrongValue, "too high", "accounts", cell.ClassPause}, {cell.WrongValue, "too high", "accounts", cell.ClassFailure}}
-	if diff := cmp.Diff(want, KnownBugs(r)); diff != "" {
+	if diff := cmp.Diff(want, Policy{}.Since(r).KnownBugs); diff != "" {
 		t.Errorf("(-want +got)\n%s", diff)
 	}
 	var plan []string
@@ -48,7 +48,7 @@ func TestReportAsSaved(t *testing.T) {
 	want := []Bug{{cell.WrongValue, "too high", "größen", cell.ClassPause}, {cell.WrongValue, "too high", "größen", cell.ClassFailure}}
 	for name, content := range fixture.AsSaved(strings.ReplaceAll(string(released), "accounts", "größen")) {
 		r, err := parseEarlier(content)
-		if diff := cmp.Diff(want, KnownBugs(r)); err != nil || diff != "" {
+		if diff := cmp.Diff(want, Policy{}.Since(r).KnownBugs); err != nil || diff != "" {
 			t.Errorf("%s: %v (-want +got)\n%s", name, err, diff)
 		}
 	}

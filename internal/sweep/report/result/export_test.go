@@ -9,7 +9,7 @@ func Breaking(p judge.Problem) Problem {
 }
 
 // Regate passes the problems of a cell through the gate again, with other excuses.
-func (c *CellResult) Regate(excused Excuses) {
+func (c *CellResult) Regate(excused Policy) {
 	var found []judge.Problem
 	for _, p := range c.Problems {
 		p.IsWrong = p.IsWrong || p.Breaks // a saved report has only the second

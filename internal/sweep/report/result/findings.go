@@ -41,7 +41,7 @@ func (r *Result) Cell(f *Finding) *CellResult {
 	return &r.Cells[slices.IndexFunc(r.Cells, func(c CellResult) bool { return c.Name() == f.Cells[0] })]
 }
 
-// FindingsOf returns the bugs first. A stall and what is undecided are findings, although they may break nothing.
+// FindingsOf returns the bugs first. A stall and a doubt are findings, although they may break nothing.
 func FindingsOf(cells []CellResult) []Finding {
 	all := []Finding{}
 	for _, s := range sightingsOf(cells) {
@@ -59,6 +59,7 @@ func FindingsOf(cells []CellResult) []Finding {
 	const (
 		breakingBug = iota
 		knownBug
+		open
 		warning
 		undecided
 	)
@@ -68,6 +69,8 @@ func FindingsOf(cells []CellResult) []Finding {
 			return breakingBug
 		case f.IsBug():
 			return knownBug
+		case f.IsOpen:
+			return open
 		case f.Outcome != cell.Undecided:
 			return warning
 		}
@@ -232,4 +235,5 @@ func (r *Result) Summarize() {
 	if r.Changes != nil {
 		r.Changes.group(r)
 	}
+	r.Question = r.question()
 }

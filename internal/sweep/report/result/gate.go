@@ -1,81 +1,130 @@
 package result
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/fencepostmq/fencepost/internal/cell"
-	"github.com/fencepostmq/fencepost/internal/ended"
-	"github.com/fencepostmq/fencepost/internal/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/faults"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/note"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
-	"github.com/fencepostmq/fencepost/internal/text"
 )
 
-// This file is the gate: it decides what fails the sweep, from --allow, --baseline, the faults that only warn, and --forbid.
-// The judge has said what is wrong, and nothing here changes that. No other file assigns Breaks, Known or Unconfirmed.
+// This file is the gate: it decides whether a sweep is FAILED, UNDECIDED or PASSED, from the problems and notes of its runs and from
+// the user's Policy. The judge has said what is wrong, and nothing here changes that.
+// No other file assigns Breaks, IsOpen, Known, Unconfirmed or Forbidden.
 
-// Excuses are the reasons why a wrong problem does not break its cell.
-type Excuses struct {
-	Allowed   []ended.Allowance
-	Skipped   []string // the patterns of the cells that the user leaves out
-	KnownBugs []Bug    // of an earlier report
-	Forbidden []string // the values of --forbid
-}
+// A State is the result of a sweep in one word.
+type State string
 
-// inCell adds the allowances that follow for one cell. One that matches a kill also covers a lenient cell.
-func (e Excuses) inCell(c cell.Cell, profile *trial.Profile, isLenient bool) Excuses {
-	for _, a := range e.Allowed {
-		if isLenient && faults.MatchesKill(profile, c, a.Pattern) {
-			e.Allowed = append(slices.Clip(e.Allowed), ended.Allowance{Pattern: "*", Outcome: a.Outcome})
-		}
+// The states.
+const (
+	Passed    State = "passed"
+	Undecided State = "undecided" // something went wrong and no run proves whose fault it is, or nothing was tried
+	Failed    State = "failed"
+)
+
+// State returns the result of a sweep. One that has not run to its end has failed.
+func (r *Result) State() State {
+	switch {
+	case r.Interrupted, r.Error != "", len(r.NotRun) > 0:
+		return Failed
+	case r.Broken > 0, slices.ContainsFunc(r.Notes, func(n note.Note) bool { return n.Forbidden }):
+		return Failed
+	case slices.ContainsFunc(r.Cells, func(c CellResult) bool { return c.IsOpen }):
+		return Undecided
+	case slices.ContainsFunc(r.Notes, func(n note.Note) bool { return n.IsOpen }):
+		return Undecided
 	}
-	e.Allowed = ended.AllowancesOf(c, e.Allowed, e.Skipped)
-	return e
+	return Passed
 }
 
-func (e Excuses) allows(c cell.Cell, p *Problem) bool {
-	allowsAlias := func(a judge.Alias) bool { return a.Allows && ended.Allows(e.Allowed, c, a.Outcome) }
-	return ended.Allows(e.Allowed, c, p.Outcome) || slices.ContainsFunc(p.Aliases, allowsAlias)
-}
+// Passed reports whether the sweep is neither failed nor undecided.
+func (r *Result) Passed() bool { return r.State() == Passed }
 
 // gate adds the problems of a run to its cell, and decides how each counts.
-func (c *CellResult) gate(problems []judge.Problem, excused Excuses) {
-	if f := faults.Of(c.Cell); f.OnlyWarns && !slices.Contains(excused.Forbidden, f.Name) {
-		c.onlyWarns = true
-		c.followUps = nil // their cells could break
-		for i := range c.notes {
-			c.notes[i].IsExempt = true
+func (c *CellResult) gate(problems []judge.Problem, policy Policy) {
+	c.policy = policy
+	if len(problems) == 0 { // for example, --forbid resent=duplicated is about an outcome that has only a note
+		bare := judge.Problem{Outcome: c.Outcome, Text: cmp.Or(c.Note, "the cell "+c.Name()+" has this outcome"), Advice: "correct the program, or leave that --forbid out"}
+		if p := c.count(bare, false); p.ForbiddenBy != "" {
+			c.Problems = append(c.Problems, p)
 		}
 	}
+	isBlocked := slices.ContainsFunc(problems, func(p judge.Problem) bool { return p.Outcome == cell.Blocked })
 	for _, found := range problems {
-		p := Problem{Problem: found}
-		p.knownAs = knownAs(p, c.Cell, excused.KnownBugs)
-		switch {
-		case excused.allows(c.Cell, &p):
-		case !p.IsWrong:
-			p.warns = p.Warns
-		case c.onlyWarns:
-			c.warnOf(&p, c.Fault)
-		case p.Unproven != "" && !slices.Contains(excused.Forbidden, note.Unproven):
-			c.warnOf(&p, note.Unproven)
-		case p.Outcome != cell.CouldNotRun && slices.Contains(excused.KnownBugs, bugOf(p, c.Cell)):
-			p.Known = true
-		default:
-			p.Breaks = true
-		}
-		c.Problems = append(c.Problems, p)
+		c.Problems = append(c.Problems, c.count(found, isBlocked))
 	}
 }
 
-// warnOf makes a warning of a wrong problem. Its note has the name of the value of --forbid with which it would break.
-func (c *CellResult) warnOf(p *Problem, name string) {
-	p.warns, p.noteName = true, name
-	c.notes = append(c.notes, c.noteOf(p))
+// count decides how a problem of the cell counts. isBlocked says that a bad record has stopped the program in this run.
+func (c *CellResult) count(found judge.Problem, isBlocked bool) Problem {
+	p := Problem{Problem: found}
+	p.knownAs = knownAs(p, c.Cell, c.policy.KnownBugs)
+	if p.IsWrong && p.Outcome != cell.CouldNotRun {
+		p.Doubt = cmp.Or(c.policy.Unproven, p.Unproven)
+	}
+	state := c.stateOf(&p, isBlocked)
+	switch answer, by := c.policy.answer(c.subjectOf(&p, state)); {
+	case answer == allowed:
+		return p
+	case answer == forbidden && state != Failed:
+		state, p.ForbiddenBy = Failed, by.String()
+	}
+	bug := bugOf(p, c.Cell)
+	switch state {
+	case Failed:
+		p.Known = p.Outcome != cell.CouldNotRun && slices.Contains(c.policy.KnownBugs, bug)
+		p.Breaks = !p.Known
+	case Undecided:
+		p.IsOpen, p.warns = !slices.Contains(c.policy.Seen, bug), true
+	case Passed:
+	}
+	return p
 }
 
-// SetProblems sets the problems of a single run, which has no excuses.
+// stateOf returns what a problem makes of a sweep if the user says nothing about it.
+func (c *CellResult) stateOf(p *Problem, isBlocked bool) State {
+	switch {
+	case p.Doubt != "":
+		return Undecided
+	case p.IsWrong:
+		return Failed
+	case p.Outcome == cell.Stalled, p.Outcome == cell.Hung:
+		return Undecided
+	case p.Outcome != cell.Undecided:
+		return Passed
+	case isBlocked, p.IsBehindBlock: // a block passes, and so does the work that it keeps the sweep from seeing
+		return Passed
+	case c.Fault == cell.Resent: // even a sure duplicate passes there
+		return Passed
+	}
+	return Undecided
+}
+
+// setAside are the outcomes in which work is not done, and the program shows that.
+var setAside = []cell.Outcome{cell.Blocked, cell.Moved, cell.GivenUp}
+
+// subjectOf returns what the values of --allow and --forbid are matched against.
+func (c *CellResult) subjectOf(p *Problem, state State) subject {
+	s := subject{cell: c.Cell, name: p.Outcome, wentWrong: state != Passed || slices.Contains(setAside, p.Outcome), isUnproven: p.Doubt != ""}
+	for _, alias := range p.Aliases {
+		if alias.Allows {
+			s.aliases = append(s.aliases, alias.Outcome)
+		}
+	}
+	_, hasBadRecord := cell.BadRecords[c.Fault]
+	switch {
+	case state != Passed:
+	case p.Outcome == cell.Blocked:
+		s.isExempt = !hasBadRecord
+	default:
+		s.isExempt = p.IsBehindBlock || c.Fault == cell.Resent || faults.Of(c.Cell).MayGiveUp
+	}
+	return s
+}
+
+// SetProblems sets the problems of a single run, which has no policy.
 func (r *SingleResult) SetProblems(problems []judge.Problem) {
 	for _, p := range problems {
 		r.Problems = append(r.Problems, Problem{Problem: p, Breaks: p.IsWrong})
@@ -96,11 +145,15 @@ func excuseUnconfirmed(cells []CellResult, changes *Changes) {
 	}
 }
 
-// setOutcome takes the outcome of the first problem that breaks the cell, or else is a bug, or else leaves it undecided, or else is wrong.
+// markKnown makes a known bug of a problem in an earlier report.
+func (p *Problem) markKnown() { p.Known = !p.Breaks }
+
+// setOutcome takes the outcome of the problem that says most.
 func (c *CellResult) setOutcome() {
 	const (
 		breaks = iota
 		knownBug
+		open
 		undecided
 		wrong
 		harmless
@@ -111,6 +164,8 @@ func (c *CellResult) setOutcome() {
 			return breaks
 		case p.IsBug():
 			return knownBug
+		case p.IsOpen:
+			return open
 		case p.Outcome == cell.Undecided:
 			return undecided
 		case p.IsWrong:
@@ -121,6 +176,7 @@ func (c *CellResult) setOutcome() {
 	if len(c.Problems) > 0 {
 		worst := slices.MinFunc(c.Problems, func(a, b Problem) int { return rank(a) - rank(b) })
 		c.Outcome, c.Breaks = worst.Outcome, worst.Breaks
+		c.IsOpen = !c.Breaks && slices.ContainsFunc(c.Problems, func(p Problem) bool { return p.IsOpen })
 	}
 }
 
@@ -132,78 +188,46 @@ func (f *Finding) countWith(p *Problem) {
 	f.Breaks = f.Breaks || p.Breaks
 	f.Known = !f.Breaks && (f.Known || p.Known)
 	f.Unconfirmed = !f.Breaks && !f.Known && f.Unconfirmed
+	f.IsOpen = f.IsOpen || p.IsOpen
 }
 
-// gateNotes adds the notes of the sweep and of its cells, and marks those that --forbid names, unless their cell is exempt.
-func (r *Result) gateNotes(all []note.Note, forbidden []string) {
-	var strict []CellResult
-	var givenUp, warnings []note.Note
-	for _, c := range r.Cells {
-		switch {
-		case c.onlyWarns:
-			warnings = append(warnings, c.notes...)
-		case faults.Of(c.Cell).MayGiveUp:
-			givenUp = append(givenUp, c.notes...)
-		default:
-			strict, all = append(strict, c), append(all, c.notes...)
-		}
-	}
-	if n := countUndecided(lists.Filter(strict, hasAvoidableDoubt)); n > 0 && slices.Contains(forbidden, note.Undecided) {
-		all = append(all, note.Note{Name: note.Undecided, Text: text.Plural(n, "cell is undecided", "cells are undecided")})
-	}
-	if slices.Contains(forbidden, note.Moved) {
-		all = append(all, movedNotes(strict)...)
-	}
-	for i, n := range givenUp {
-		givenUp[i].IsExempt = !n.IsBlock() && n.Name != note.Unproven
-	}
-	r.addNotes(slices.Concat(all, givenUp, warnings), forbidden)
-	for i := range r.Cells {
-		r.Cells[i].markForbiddenBlock(forbidden)
-	}
-}
-
-// hasAvoidableDoubt reports whether --forbid undecided applies to a cell.
-func hasAvoidableDoubt(c CellResult) bool {
-	return !slices.ContainsFunc(c.Problems, func(p Problem) bool { return p.IsExempt })
-}
-
-// under returns a note as it is with some values of --forbid.
-func under(n note.Note, forbidden []string) note.Note {
-	if n.IsExempt {
-		return n
-	}
-	n.Forbidden = slices.Contains(forbidden, n.Name)
-	if n.IsBlock() && slices.Contains(forbidden, note.AnyBlock) {
-		n.Forbidden, n.ForbiddenBy = true, note.AnyBlock
-	}
-	return n
-}
-
-// markForbiddenBlock makes a finding of a block that fails the sweep. It breaks no cell, because it is the note that fails.
-func (c *CellResult) markForbiddenBlock(forbidden []string) {
-	isForbidden := slices.ContainsFunc(c.notes, func(n note.Note) bool { return n.IsBlock() && under(n, forbidden).Forbidden })
-	for i := range c.Problems {
-		if p := &c.Problems[i]; p.Outcome == cell.Blocked && !c.onlyWarns {
-			p.warns = isForbidden
-		}
-	}
-}
-
-// addNotes adds the notes that the result does not have yet.
-func (r *Result) addNotes(all []note.Note, forbidden []string) {
+// AddNotes adds notes that belong to no cell.
+func (r *Result) AddNotes(policy Policy, all ...note.Note) {
 	for _, n := range all {
-		isKnown := func(other note.Note) bool {
-			variesByRun := n.Name == note.Teardown || n.Name == note.SharedKey
-			return other.Name == n.Name && (other.Text == n.Text || variesByRun)
-		}
-		if !slices.ContainsFunc(r.Notes, isKnown) {
-			r.Notes = append(r.Notes, under(n, forbidden))
-		}
+		r.addNote(n, subject{name: cell.Outcome(n.Name)}, policy)
 	}
 }
 
-// Passed reports whether the sweep ran to its end, no cell breaks and no note is forbidden.
-func (r *Result) Passed() bool {
-	return r.Broken == 0 && !r.Interrupted && r.Error == "" && !slices.ContainsFunc(r.Notes, func(n note.Note) bool { return n.Forbidden })
+// addNotesOf adds the notes of a cell.
+func (r *Result) addNotesOf(c *CellResult) {
+	f := faults.Of(c.Cell)
+	for _, n := range c.notes {
+		s := subject{cell: c.Cell, name: cell.Outcome(n.Name)}
+		isToldByBug := func(p Problem) bool { return p.IsBug() && p.Outcome.Is(n.Name) }
+		if slices.ContainsFunc(c.Problems, isToldByBug) {
+			continue
+		}
+		s.isExempt = (f.MayGiveUp || f.Unproven != "") && n.Name != note.Blocked
+		r.addNote(n, s, c.policy)
+	}
+}
+
+// addNote decides how a note counts, and adds it unless the result has one that says as much.
+func (r *Result) addNote(n note.Note, s subject, policy Policy) {
+	answer, by := policy.answer(s)
+	n.IsExempt = s.isExempt
+	if answer == forbidden {
+		n.Forbidden, n.ForbiddenBy = true, by.String()
+	}
+	n.IsOpen = n.Name == note.NoCell && answer == unanswered && !policy.lackedCellsAt(n.Dependency)
+
+	variesByRun := n.Name == note.Teardown || n.Name == note.SharedKey
+	i := slices.IndexFunc(r.Notes, func(other note.Note) bool { return other.Name == n.Name && (other.Text == n.Text || variesByRun) })
+	switch {
+	case i < 0:
+		r.Notes = append(r.Notes, n)
+	case r.Notes[i].Forbidden:
+	case n.Forbidden, r.Notes[i].IsExempt && !n.IsExempt:
+		r.Notes[i] = n
+	}
 }

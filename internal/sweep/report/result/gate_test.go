@@ -10,84 +10,173 @@ import (
 	"github.com/fencepostmq/fencepost/internal/ended"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
-	"github.com/fencepostmq/fencepost/internal/sweep/faults"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge/cause"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/program/pace"
 )
 
-// failingFaults may fail a sweep without --forbid. This list never grows: give a new fault OnlyWarns.
-var failingFaults = strings.Fields(`
-	503 aborted ahead alone backlog crash cut dead-letter deadlock delay disconnect disturb drop empty-object error fatal gaps
-	garbage handover join kill late-retry long-outage lose lost-update mid-poll move one-partition one-partition-fatal order outage
-	overtaken partition-error pause rebalance replay resent response retriable retry-topic side-by-side sigterm sigterm-in-outage
-	slow-commit tombstone twice unstorable`)
+// policyOf reads flags such as "--allow kill --forbid moved".
+func policyOf(t *testing.T, flags string) (policy Policy) {
+	words := strings.Fields(flags)
+	for i := 0; i < len(words); i += 2 {
+		s, err := ended.ParseSelector(words[i+1], slices.Concat(cell.OutcomeNames(), note.Names, []string{string(cell.Unproven)}))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if words[i] == "--allow" {
+			policy.Allowed = append(policy.Allowed, s)
+		} else {
+			policy.Forbidden = append(policy.Forbidden, s)
+		}
+	}
+	return policy
+}
 
-func TestNewFaultsOnlyWarn(t *testing.T) {
-	for _, f := range faults.All() {
-		t.Run(f.Name, func(t *testing.T) {
-			// Neither another topic nor another kind of record makes a fault new.
-			for _, position := range []string{cell.First, cell.FirstIn + "audit", cell.First + "@payments-2"} {
-				at := cell.New("produce", cell.Before, f.Name, position, "")
-				if slices.Contains(failingFaults, f.Name) {
-					if r := worstSweep(t, at, nil); r.Passed() {
-						t.Errorf("%s fails no sweep", at.Name())
-					}
-					continue
+// A shown is what one cell has shown.
+type shown struct {
+	fault    string
+	problems []judge.Problem
+	note     string
+}
+
+func (s shown) under(t *testing.T, policy Policy) *Result {
+	c := CellResult{Cell: cell.New("input", cell.Before, s.fault, cell.First, ""), Outcome: cell.ExactlyOnce}
+	if s.note != "" {
+		c.notes = []note.Note{{Name: s.note}}
+	}
+	if s.note == note.Resent {
+		c.Outcome = cell.Duplicated
+	}
+	c.conclude(s.problems, policy)
+	return concluded(t, c, policy)
+}
+
+func harmless(fault string, outcomes ...cell.Outcome) shown {
+	s := shown{fault: fault}
+	for _, o := range outcomes {
+		s.problems = append(s.problems, judge.Problem{Outcome: o})
+	}
+	return s
+}
+
+var (
+	provedLoss   = shown{fault: cell.Kill, problems: []judge.Problem{{Outcome: cell.Lost, IsWrong: true}}}
+	unprovenLoss = shown{fault: cell.Lag, problems: []judge.Problem{{Outcome: cell.Lost, IsWrong: true, Unproven: "it may never overtake"}}}
+	stall        = harmless(cell.Fatal, cell.Stalled)
+	block        = shown{cell.EmptyObject, []judge.Problem{{Outcome: cell.Blocked}}, note.Blocked}
+	secondEffect = shown{fault: cell.Resent, note: note.Resent}
+)
+
+func TestState(t *testing.T) {
+	for name, c := range map[string]struct {
+		shown shown
+		want  map[string]State // by the flags
+	}{
+		"a loss": {provedLoss, map[string]State{
+			"": Failed, "--allow kill": Passed, "--allow lost": Passed, "--allow kill=lost": Passed, "--allow kill=duplicated": Failed, "--allow pause=lost": Failed,
+			"--allow unproven": Failed, "--allow undecided": Failed, "--allow kill --forbid lost": Failed, "--allow lost --forbid kill": Passed,
+		}},
+		"an unproven loss": {unprovenLoss, map[string]State{
+			"": Undecided, "--forbid lag": Failed, "--forbid unproven": Failed, "--forbid lag=lost": Failed, "--forbid undecided": Undecided, "--forbid kill": Undecided,
+			"--allow lag": Passed, "--forbid lag --allow input/before/lag/first": Passed, "--forbid unproven --allow lag": Passed,
+		}},
+		"a stall": {stall, map[string]State{
+			"": Undecided, "--allow stalled": Passed, "--forbid stalled": Failed, "--forbid fatal": Failed, "--forbid *": Failed, "--forbid stalled --allow fatal=stalled": Passed,
+		}},
+		"a hang in a lenient cell":   {harmless(cell.LongOutage, cell.Hung), map[string]State{"": Undecided, "--forbid hung": Failed}},
+		"a doubt":                    {harmless(cell.Deadlock, cell.Undecided), map[string]State{"": Undecided, "--forbid undecided": Failed}},
+		"a doubt behind a block":     {harmless(cell.Garbage, cell.Undecided, cell.Blocked), map[string]State{"": Passed, "--forbid undecided": Failed}},
+		"a doubt in resent":          {harmless(cell.Resent, cell.Undecided), map[string]State{"": Passed, "--forbid undecided --forbid resent": Passed, "--forbid resent=undecided": Failed}},
+		"a duplicate in resent":      {secondEffect, map[string]State{"": Passed, "--forbid resent": Failed, "--forbid resent=duplicated": Failed}},
+		"a block":                    {block, map[string]State{"": Passed, "--forbid blocked": Failed, "--forbid empty-object": Failed, "--forbid garbage=blocked": Passed}},
+		"a dead letter":              {harmless(cell.Fatal, cell.Moved), map[string]State{"": Passed, "--forbid moved": Failed}},
+		"work that is given up":      {harmless(cell.Fatal, cell.GivenUp), map[string]State{"": Passed, "--forbid given-up": Failed}},
+		"a fault that outlasts":      {harmless(cell.Deadlock, cell.Moved), map[string]State{"": Passed, "--forbid moved": Passed, "--forbid deadlock=moved": Failed, "--forbid deadlock": Failed}},
+		"a duplicate under --expect": {harmless(cell.Kill, cell.Duplicated), map[string]State{"": Passed, "--forbid kill": Passed, "--forbid kill=duplicated": Failed}},
+		"a note": {shown{fault: cell.Kill, note: note.Differs}, map[string]State{
+			"": Passed, "--forbid differs": Failed, "--forbid kill": Passed, "--forbid pause=differs": Passed,
+			"--forbid differs --allow kill": Failed, "--forbid differs --allow kill=differs": Passed,
+		}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			for flags, want := range c.want {
+				if got := c.shown.under(t, policyOf(t, flags)).State(); got != want {
+					t.Errorf("with %q the sweep is %s, want %s", flags, got, want)
 				}
-				wantWarning(t, at)
 			}
 		})
 	}
 }
 
-func wantWarning(t *testing.T, at cell.Cell) {
-	if slices.Contains(note.Names, at.Fault) {
-		t.Errorf("--forbid %s is an older value", at.Fault)
+func TestQuestionDecides(t *testing.T) {
+	for _, s := range []shown{unprovenLoss, stall, harmless(cell.LongOutage, cell.Hung), harmless(cell.Kill, cell.Undecided, cell.Stalled)} {
+		r := s.under(t, Policy{})
+		allowed, forbidden := s.under(t, policyOf(t, r.Question.Allow)), s.under(t, policyOf(t, r.Question.Forbid))
+		if !allowed.Passed() || forbidden.State() != Failed || allowed.Question != nil {
+			t.Errorf("with %s the sweep is %s, and with %s it is %s", r.Question.Allow, allowed.State(), r.Question.Forbid, forbidden.State())
+		}
+		if repeat := forbidden.RepeatOf(&forbidden.Findings[0]); len(repeat.Forbid) == 0 {
+			t.Errorf("the repeat after %s forbids nothing", r.Question.Forbid)
+		}
+		if got := provedLoss.under(t, policyOf(t, r.Question.Allow)).State(); got != Failed {
+			t.Errorf("with %s a proved loss is %s", r.Question.Allow, got)
+		}
+		if got := s.under(t, Policy{}.Since(r)).State(); got != Passed {
+			t.Errorf("%s: with its own report as the baseline, the sweep is %s", r.Question.Values, got)
+		}
 	}
-	others := slices.DeleteFunc(faults.ThatOnlyWarn(), func(name string) bool { return name == at.Fault })
-	r := worstSweep(t, at, slices.Concat(note.Names, others))
-	if !r.Passed() || r.Cells[0].CallsFor(cell.DeadLetter) {
-		t.Errorf("%s can fail a sweep without --forbid %s", at.Name(), at.Fault)
-	}
-	if !slices.ContainsFunc(r.Notes, func(n note.Note) bool { return n.Name == at.Fault && !n.IsExempt }) {
-		t.Errorf("no note offers --forbid %s: %v", at.Fault, r.Notes)
-	}
-	r = worstSweep(t, at, []string{at.Fault})
-	if r.Broken != 1 || !slices.Contains(r.RepeatOf(&r.Findings[0]).Forbidden(), at.Fault) {
-		t.Errorf("with --forbid %s, %d cells break, and the repeat forbids %q", at.Fault, r.Broken, r.RepeatOf(&r.Findings[0]).Forbidden())
+	if got := stall.under(t, Policy{}.Since(unprovenLoss.under(t, Policy{}))).State(); got != Undecided {
+		t.Errorf("a stall that the baseline lacks is %s", got)
 	}
 }
 
-// worstSweep returns the result for a cell with every note and every outcome. Each breaks it, as some do with --strict or --ordered.
-func worstSweep(t *testing.T, at cell.Cell, forbidden []string) *Result {
-	c := CellResult{Cell: at, followUps: []string{cell.DeadLetter}}
-	for _, name := range cell.OutcomeNames() {
-		c.Problems = append(c.Problems, Breaking(judge.Problem{Outcome: cell.Outcome(name)}))
+func TestSweepThatProvesNothing(t *testing.T) {
+	policy := Policy{Unproven: "a database was refused"}
+	r := provedLoss.under(t, policy)
+	if remarks := r.Findings[0].Remarks(); r.State() != Undecided || !strings.Contains(remarks, policy.Unproven) {
+		t.Errorf("the sweep is %s, with %q", r.State(), remarks)
 	}
-	for _, name := range note.Names {
-		c.notes = append(c.notes, note.Note{Name: name})
-	}
-	c.Regate(Excuses{Forbidden: forbidden})
-	return concluded(t, c, forbidden)
 }
 
-func concluded(t *testing.T, c CellResult, forbidden []string) *Result {
+func TestDependencyWithoutCell(t *testing.T) {
+	b := &baseline.Baseline{Program: spec.Service, WrittenDependencies: []string{"DB", "API"}}
+	notes := withoutCells(b, []trial.Trial{{Point: trial.Point{Dependency: "API"}}})
+	hadCell := &Result{Cells: []CellResult{{Cell: cell.New("DB", cell.Before, "cut", "1", "")}}}
+	for name, c := range map[string]struct {
+		policy Policy
+		want   State
+	}{
+		"by default":            {Policy{}, Undecided},
+		"allowed":               {policyOf(t, "--allow no-cell"), Passed},
+		"all cells are allowed": {policyOf(t, "--allow *"), Undecided},
+		"forbidden":             {policyOf(t, "--forbid no-cell"), Failed},
+		"as in the baseline":    {Policy{}.Since(stall.under(t, Policy{})), Passed},
+		"unlike the baseline":   {Policy{}.Since(hadCell), Undecided},
+	} {
+		var r Result
+		if r.AddNotes(c.policy, notes...); r.State() != c.want || len(r.Notes) != 1 {
+			t.Errorf("%s: the sweep is %s, want %s; the notes are %v", name, r.State(), c.want, r.Notes)
+		}
+	}
+}
+
+func concluded(t *testing.T, c CellResult, policy Policy) *Result {
 	program, err := spec.New(spec.Program{Command: []string{"service"}}, pace.Timers{}, 0, func(string) {})
 	if err != nil {
 		t.Fatal(err)
 	}
 	r := &Result{Cells: []CellResult{c}}
-	r.Conclude(&baseline.Baseline{Spec: program}, nil, forbidden)
+	r.Conclude(&baseline.Baseline{Spec: program}, nil, nil, policy)
 	r.Summarize()
 	return r
 }
 
 func TestExperimentKeepsForbiddenFault(t *testing.T) {
 	c := CellResult{Cell: cell.New("produce", cell.Before, cell.Lag, cell.First, "")}
-	c.conclude([]judge.Problem{{Outcome: cell.Lost, IsWrong: true, Finding: &compare.Finding{Kind: compare.Lost}}}, Excuses{Forbidden: []string{cell.Lag}})
+	c.conclude([]judge.Problem{{Outcome: cell.Lost, IsWrong: true, Unproven: "it may never overtake", Finding: &compare.Finding{Kind: compare.Lost}}}, policyOf(t, "--forbid lag"))
 	c.Problems[0].BlameMemory(&cause.Cause{Text: "it was only in memory", Advice: "store it"})
 	c.rewriteReport()
 	if !c.Breaks || !c.Problems[0].Breaks || len(c.notes) > 0 || !strings.Contains(c.Report, "store it") {
@@ -98,20 +187,20 @@ func TestExperimentKeepsForbiddenFault(t *testing.T) {
 func TestGateChangesNoFact(t *testing.T) {
 	at := cell.New("produce", cell.Before, cell.Fatal, cell.First, "")
 	loss := judge.Problem{Outcome: cell.Lost, IsWrong: true, Sink: "orders", Evidence: "still missing", Unproven: "it may be on hold"}
-	strict := []string{note.Unproven}
+	strict := policyOf(t, "--forbid unproven").Forbidden
 	for name, c := range map[string]struct {
-		excused       Excuses
-		breaks, warns bool
+		excused        Policy
+		breaks, isOpen bool
 	}{
-		"unproven":  {Excuses{}, false, true},
-		"forbidden": {Excuses{Forbidden: strict}, true, false},
-		"allowed":   {Excuses{Allowed: []ended.Allowance{{Pattern: "fatal"}}}, false, false},
-		"known":     {Excuses{Forbidden: strict, KnownBugs: []Bug{bugOf(Breaking(loss), at)}}, false, false},
+		"unproven":  {Policy{}, false, true},
+		"forbidden": {Policy{Forbidden: strict}, true, false},
+		"allowed":   {Policy{Allowed: []ended.Selector{{Pattern: "fatal"}}}, false, false},
+		"known":     {Policy{Forbidden: strict, KnownBugs: []Bug{bugOf(Breaking(loss), at)}}, false, false},
 	} {
 		got := CellResult{Cell: at}
 		got.conclude([]judge.Problem{loss}, c.excused)
-		if got.Breaks != c.breaks || got.HasNote() != c.warns {
-			t.Errorf("%s: breaks is %v, with the notes %v", name, got.Breaks, got.notes)
+		if got.Breaks != c.breaks || got.IsOpen != c.isOpen {
+			t.Errorf("%s: breaks is %v, and open is %v", name, got.Breaks, got.IsOpen)
 		}
 		if got.Outcome != cell.Lost || !got.HasDamage() || !reflect.DeepEqual(got.Problems[0].Problem, loss) {
 			t.Errorf("%s: the cell is %s, with %+v", name, got.Outcome, got.Problems[0].Problem)
@@ -123,15 +212,16 @@ func TestGateChangesNoFact(t *testing.T) {
 func TestAllowedDamageOfFurtherRun(t *testing.T) {
 	at := cell.New("produce", cell.Before, cell.Fatal, cell.First, "")
 	first, further := CellResult{Cell: at, Outcome: cell.ExactlyOnce}, CellResult{Cell: at, notes: []note.Note{{Name: note.Differs}}}
-	further.conclude([]judge.Problem{{Outcome: cell.Lost, IsWrong: true}, {Outcome: cell.Undecided}}, Excuses{Allowed: []ended.Allowance{{Pattern: "fatal"}}})
+	further.conclude([]judge.Problem{{Outcome: cell.Lost, IsWrong: true}, {Outcome: cell.Undecided}}, Policy{Allowed: []ended.Selector{{Pattern: "fatal"}}})
+	first.policy = policyOf(t, "--forbid undecided --forbid differs")
 	first.AddDamageOf(further)
-	if r := concluded(t, first, []string{note.Undecided, note.Differs}); first.Outcome != cell.Lost || !r.Passed() {
+	if r := concluded(t, first, first.policy); first.Outcome != cell.Lost || !r.Passed() {
 		t.Errorf("the cell is %s, and the notes are %v; want an allowed loss", first.Outcome, r.Notes)
 	}
 }
 
 func TestAllowedLossBesideDuplicate(t *testing.T) {
-	allowed := Excuses{Allowed: []ended.Allowance{{Pattern: "fatal"}}}
+	allowed := Policy{Allowed: []ended.Selector{{Pattern: "fatal"}}}
 	run := func(problems ...judge.Problem) CellResult {
 		c := CellResult{Cell: cell.New("produce", cell.Before, cell.Fatal, cell.First, "")}
 		c.conclude(problems, allowed)

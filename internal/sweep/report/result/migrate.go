@@ -7,6 +7,8 @@ import (
 	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/ended"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare/phrase"
+	"github.com/fencepostmq/fencepost/internal/sweep/judge"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/note"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
@@ -14,9 +16,15 @@ import (
 
 // migrate fills in what the report of an earlier release lacks. A name that has changed belongs here, too.
 func (r *Result) migrate() {
-	for _, c := range r.Cells {
+	for n := range r.Cells {
+		c := &r.Cells[n]
+		c.Problems = append(c.Problems, r.repeatsInNotes(c)...)
+		wasNote := slices.ContainsFunc(r.Notes, func(n note.Note) bool { return n.Name == c.Fault && slices.Contains(notedFaults, n.Name) })
 		for i := range c.Problems {
 			p := &c.Problems[i]
+			if wasNote && p.harm() != "" {
+				p.markKnown()
+			}
 			if p.Outcome == cell.WrongValue && p.Direction == "" {
 				p.Direction = directionIn(p.Text)
 			}
@@ -25,6 +33,27 @@ func (r *Result) migrate() {
 			}
 		}
 	}
+}
+
+// notedFaults are those whose damage an earlier report has as a note with the fault's name, and not as a bug.
+var notedFaults = []string{cell.Lag, "transaction-timeout"}
+
+// repeatedByClient matches the topic in the note that an earlier report has for a producer without idempotence in an application.
+var repeatedByClient = text.Regexp(`topic "(.+)" gets a record again, .*: a producer without idempotence resends it`)
+
+// repeatsInNotes returns those notes as the known bugs of the cell that has shown them.
+func (r *Result) repeatsInNotes(c *CellResult) (all []Problem) {
+	if c.Fault != cell.Disconnect || c.Request == "" {
+		return nil
+	}
+	for _, n := range r.Notes {
+		if m := repeatedByClient().FindStringSubmatch(n.Text); m != nil {
+			p := Problem{Problem: judge.Problem{Outcome: cell.Duplicated, Sink: m[1]}}
+			p.markKnown()
+			all = append(all, p)
+		}
+	}
+	return all
 }
 
 // wrongAmount matches the two amounts in the text of a wrong value.
@@ -45,16 +74,16 @@ func (f *Finding) mayHave(p *Problem, cell string) bool {
 	return f.IsBug() && f.Outcome == p.Outcome && slices.Contains(f.Cells, cell) && (len(f.Sinks) == 0 || slices.Contains(f.Sinks, p.Sink))
 }
 
-// AllowedBy returns the allowances that follow from an earlier report, which may be nil. If that has no long outage for each topic,
+// allowedBy returns the allowances that follow from an earlier report. If that has no long outage for each topic,
 // a duplicate in its one outage covers those in other topics. A known bug would not, because a compared output is a part of a bug.
-func AllowedBy(earlier *Result) []ended.Allowance {
-	if earlier == nil || slices.ContainsFunc(earlier.Cells, func(c CellResult) bool { return ended.IsTopicOutage(c.Cell) }) {
+func allowedBy(earlier *Result) []ended.Selector {
+	if slices.ContainsFunc(earlier.Cells, func(c CellResult) bool { return ended.IsTopicOutage(c.Cell) }) {
 		return nil
 	}
 	isCopyInOutput := func(b Bug) bool { return b.Outcome == cell.Duplicated && b.Sink != "" }
 	for _, c := range earlier.Cells {
 		if c.Fault == cell.LongOutage && slices.ContainsFunc(c.bugs(), isCopyInOutput) {
-			return []ended.Allowance{{Pattern: ended.TopicOutages}}
+			return []ended.Selector{{Pattern: ended.TopicOutages}}
 		}
 	}
 	return nil

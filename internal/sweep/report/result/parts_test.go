@@ -31,8 +31,8 @@ func TestCellWithParts(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := lossIn(c.cell, "", "ledger")
-			r.Regate(Excuses{
-				Allowed:   []ended.Allowance{{Pattern: c.allow, Outcome: cell.Lost}},
+			r.Regate(Policy{
+				Allowed:   []ended.Selector{{Pattern: c.allow, Outcome: cell.Lost}},
 				KnownBugs: []Bug{{Outcome: cell.Lost, Sink: "ledger", Class: c.known}},
 			}.inCell(c.cell, &trial.Profile{}, true))
 			if r.Breaks != c.breaks {

@@ -8,13 +8,17 @@ import (
 	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/note"
+	"github.com/fencepostmq/fencepost/internal/text"
 )
 
 // A Problem is what the judge has found, and how it counts in this sweep. Only gate.go decides the latter.
 type Problem struct {
 	judge.Problem
-	Breaks bool `json:"breaks"` // it fails the sweep
+	Breaks bool `json:"breaks"`              // it fails the sweep
+	IsOpen bool `json:"undecided,omitempty"` // it leaves the sweep undecided
+
+	Doubt       string `json:"doubt,omitempty"`        // why it proves no bug although it is wrong
+	ForbiddenBy string `json:"forbidden_by,omitempty"` // the value of --forbid without which it would be no bug
 
 	// With an earlier report, a problem breaks nothing if that has it, or if only one run has shown it.
 	Known       bool `json:"known,omitempty"`
@@ -22,9 +26,8 @@ type Problem struct {
 
 	Number int `json:"finding,omitempty"` // of its finding, from 1
 
-	knownAs  *judge.Alias // in the earlier report, or nil
-	warns    bool         // it is a finding although it breaks nothing
-	noteName string       // if it is wrong and only warns, the value of --forbid with which it breaks
+	knownAs *judge.Alias // in the earlier report, or nil
+	warns   bool         // it is a finding although it breaks nothing
 }
 
 // IsBug reports whether a problem is a bug of the program: it breaks its cell, or would without --baseline.
@@ -39,7 +42,7 @@ func (p *Problem) IsBug() bool {
 func (p *Problem) CauseKey() string {
 	isWarning := !p.Breaks && !p.IsBug()
 	if isWarning && p.Advice != "" { // the text names the output, and one doubt may be about several
-		return fmt.Sprint(p.Outcome, "\n", p.Process, "\n", cmp.Or(p.Key, p.Advice))
+		return fmt.Sprint(p.Outcome, p.IsOpen, "\n", p.Process, "\n", cmp.Or(p.Key, p.Advice))
 	}
 	if p.Outcome == cell.Lost && p.Mistake != "" && p.Mistake.IsOfHandler() { // the write of each output may have the mistake on its own
 		return fmt.Sprint(p.IsBug(), p.Process, "\n", p.Mistake, "\n", p.Sink)
@@ -50,12 +53,15 @@ func (p *Problem) CauseKey() string {
 	return fmt.Sprint(p.Outcome, "\n", p.Breaks, p.Known, p.Unconfirmed, "\n", cmp.Or(p.Key, p.Cause+"\n"+p.Advice))
 }
 
-// Remarks returns the evidence, and why a problem that is wrong only warns.
+// Remarks returns the evidence, and why a problem does not count as its outcome usually does.
 func (p *Problem) Remarks() string {
-	if p.noteName != note.Unproven {
-		return p.Evidence
+	switch {
+	case p.ForbiddenBy != "":
+		return phrase.JoinClauses(p.Evidence, "this fails because of --forbid "+text.ShellWord(p.ForbiddenBy))
+	case p.Doubt != "" && p.warns:
+		return phrase.JoinClauses(p.Evidence, "this proves no bug, because "+p.Doubt)
 	}
-	return phrase.JoinClauses(p.Evidence, "this only warns, because "+p.Unproven)
+	return p.Evidence
 }
 
 // Lines returns a problem for the report of its cell, without advice that the report already has.

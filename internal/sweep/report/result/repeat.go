@@ -13,17 +13,8 @@ import (
 
 // A Repeat is a sweep that shows whether a finding is fixed.
 type Repeat struct {
-	Only           []string // the patterns of its cells, beginning with that of the first cell of the finding
-	ForbidsBlocked bool
-	ForbidsFaults  []string // that only warn unless they are forbidden, and note.Unproven
-}
-
-// Forbidden returns the values of --forbid.
-func (r Repeat) Forbidden() []string {
-	if r.ForbidsBlocked {
-		return append(slices.Clip(r.ForbidsFaults), note.AnyBlock)
-	}
-	return r.ForbidsFaults
+	Only   []string // the patterns of its cells, beginning with that of the first cell of the finding
+	Forbid []string // the values of --forbid
 }
 
 // RepeatOf returns the sweep that repeats a finding.
@@ -31,21 +22,19 @@ func (r *Result) RepeatOf(f *Finding) Repeat {
 	repeat := Repeat{Only: []string{cell.AtAnyCall(r.Cell(f).Cell)}}
 	for _, s := range f.members {
 		repeat.Only = text.AppendNew(repeat.Only, cell.AtAnyCall(f.plainestFor(s).Cell))
-		if faults.Of(s.cell.Cell).OnlyWarns {
-			repeat.ForbidsFaults = text.AppendNew(repeat.ForbidsFaults, s.cell.Fault)
-		}
-		if s.Unproven != "" {
-			repeat.ForbidsFaults = text.AppendNew(repeat.ForbidsFaults, note.Unproven)
+		if s.ForbiddenBy != "" {
+			repeat.Forbid = text.AppendNew(repeat.Forbid, s.ForbiddenBy)
 		}
 	}
-	repeat.ForbidsBlocked = f.Outcome == cell.Blocked
 	if !f.LeadsToRetry {
 		return repeat
 	}
 	for _, c := range r.planned {
 		if f.testsRetryIn(c) {
 			repeat.Only = text.AppendNew(repeat.Only, cell.AtAnyCall(c))
-			repeat.ForbidsBlocked = repeat.ForbidsBlocked || faults.Of(c).Class == cell.ClassBadInput
+		}
+		if f.testsRetryIn(c) && faults.Of(c).Class == cell.ClassBadInput {
+			repeat.Forbid = text.AppendNew(repeat.Forbid, note.Blocked)
 		}
 	}
 	return repeat

@@ -44,7 +44,7 @@ func TestRepeatOf(t *testing.T) {
 		},
 		"the cells that test a retry": {
 			[]CellResult{lossIn(cutInsert, cause.CommitsPastFailure, "ledger")}, planned,
-			Repeat{Only: []string{"DB/before/cut", "DB/before/outage", "DB/before/sigterm-in-outage", badRecord.Name()}, ForbidsBlocked: true},
+			Repeat{Only: []string{"DB/before/cut", "DB/before/outage", "DB/before/sigterm-in-outage", badRecord.Name()}, Forbid: []string{"blocked"}},
 		},
 		"a program without a cell for bad records": {
 			[]CellResult{lossIn(rejectedSend, cause.CommitsPastFailure, "invoices")}, planned[:5],

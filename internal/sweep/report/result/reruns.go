@@ -39,11 +39,11 @@ func isDamage(p Problem) bool { return p.IsWrong && p.harm() != "" }
 
 // ReportsDamage is HasDamage for the problems that are not allowed.
 func (c *CellResult) ReportsDamage() bool {
-	return slices.ContainsFunc(c.Problems, func(p Problem) bool { return isDamage(p) && (p.IsBug() || p.noteName != "") })
+	return slices.ContainsFunc(c.Problems, func(p Problem) bool { return isDamage(p) && (p.IsBug() || p.warns) })
 }
 
 // AddDamageOf adds the damage that only a further run has shown, and that is no bug. The cell gets nothing else from that run,
-// because its doubts and notes could fail a --forbid in a cell that the user has allowed.
+// because its doubts and notes could count in a cell that the user has allowed.
 func (c *CellResult) AddDamageOf(further CellResult) {
 	for _, p := range further.Problems {
 		isSame := func(own Problem) bool { return own.IsWrong && own.Outcome == p.Outcome && own.Sink == p.Sink }
@@ -51,15 +51,12 @@ func (c *CellResult) AddDamageOf(further CellResult) {
 			continue
 		}
 		c.Problems = append(slices.Clip(c.Problems), p)
-		if p.noteName != "" {
-			c.notes = append(slices.Clip(c.notes), c.noteOf(&p))
-		}
 	}
 	c.rewriteReport()
 }
 
 // Breaking returns the problems that break the cell. A run that can only acquit skips the others: an allowed problem might become
-// undecided, and fail --forbid undecided.
+// undecided, and leave the sweep so.
 func (c *CellResult) Breaking() (all []judge.Problem) {
 	for _, p := range c.Problems {
 		if p.Breaks {
@@ -101,11 +98,12 @@ func (c *CellResult) KeepNotesOf(first CellResult) { c.notes = slices.Concat(fir
 // KeepFollowUpsOf lets c call for the same faults as a run that it replaces.
 func (c *CellResult) KeepFollowUpsOf(first CellResult) { c.followUps = first.followUps }
 
-// Join returns the result of a cell after another run. It is that of the run that says most, with the other bugs of both.
+// Join returns the result of a cell after another run. It is that of the run that says most, with the other bugs and doubts of both.
 func (c CellResult) Join(other CellResult) CellResult {
 	const (
 		breaks = iota
 		hasBug
+		isOpen
 		hasProblem
 		passes
 		showsNothing
@@ -116,6 +114,8 @@ func (c CellResult) Join(other CellResult) CellResult {
 			return breaks
 		case len(r.bugs()) > 0:
 			return hasBug
+		case r.IsOpen:
+			return isOpen
 		case len(r.Problems) > 0:
 			return hasProblem
 		case r.IsDecided():
@@ -132,13 +132,15 @@ func (c CellResult) Join(other CellResult) CellResult {
 	if other.HasDamage() {
 		c.AddDamageOf(other)
 	}
-	known := c.bugs()
+	counts := func(p *Problem) bool { return p.IsBug() || p.IsOpen }
+	known := tallyOf([]CellResult{c}, counts)
 	for _, p := range other.Problems {
-		if p.IsBug() && !slices.Contains(known, bugOf(p, c.Cell)) {
+		if counts(&p) && !known.has(bugOf(p, c.Cell)) {
 			c.Problems, c.Report = append(slices.Clip(c.Problems), p), c.Report+"\n"+p.Lines("")
 			c.hasAdvice = c.hasAdvice || p.Advice != ""
 		}
 	}
+	c.setOutcome()
 	return c
 }
 
@@ -162,10 +164,10 @@ func BlameOrder(c CellResult, topics []string, why string) CellResult {
 	c.notes = append(slices.Clip(c.notes), note.OfTopicOrder(topics))
 	for i, p := range c.Problems {
 		if DependsOnOrder(p) {
-			c.Problems[i] = Problem{Problem: judge.Problem{
+			c.Problems[i] = c.count(judge.Problem{
 				Outcome: cell.Undecided, Sink: p.Sink, Records: p.Records, Names: p.Names, Log: p.Log, Key: "order", Text: p.Text + "; " + why,
 				Advice: "if a record may arrive before the one that it needs from another topic, keep it until then; if it cannot, use --in-order",
-			}}
+			}, false)
 		}
 	}
 	c.rewriteReport()

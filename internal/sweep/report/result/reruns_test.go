@@ -14,7 +14,7 @@ func runOf(fault, position string, outcomes ...cell.Outcome) CellResult {
 	for _, o := range outcomes {
 		c.Problems = append(c.Problems, Breaking(judge.Problem{Outcome: o, Sink: "invoices"}))
 	}
-	c.Regate(Excuses{})
+	c.Regate(Policy{})
 	c.bugsOfRuns = c.bugs()
 	return c
 }

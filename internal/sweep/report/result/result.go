@@ -32,6 +32,7 @@ type Result struct {
 	Broken    int            `json:"broken"`
 	Planned   int            `json:"planned"` // cells, also if the sweep was interrupted
 	Findings  []Finding      `json:"findings"`
+	Question  *Question      `json:"question,omitempty"` // if the sweep is undecided
 
 	Service      bool           `json:"service"`
 	AtLeastOnce  bool           `json:"at_least_once,omitempty"` // duplicates are allowed
@@ -66,7 +67,7 @@ type Result struct {
 	LeftOutByQuick   int     `json:"left_out_by_quick,omitempty"` // cells
 	EstimatedSeconds float64 `json:"estimated_seconds,omitempty"` // of the whole sweep, with sweep.Options.List
 
-	Undecided   int      `json:"undecided,omitempty"`     // cells
+	Undecided   int      `json:"undecided,omitempty"`     // cells with that outcome
 	CouldNotRun int      `json:"could_not_run,omitempty"` // cells; Broken counts them, too
 	NotRun      []string `json:"not_run,omitempty"`       // the planned cells that have no result
 	Interrupted bool     `json:"interrupted,omitempty"`
@@ -155,20 +156,22 @@ func (r *Result) SetCoverage(b *baseline.Baseline, plan Plan, topics *TopicUse) 
 	return left
 }
 
-// Conclude sets what was tried and what was not, and the notes of all runs. Of those about Teardown or SharedKey, one is enough.
-func (r *Result) Conclude(b *baseline.Baseline, left []trial.Untried, forbidden []string) {
+// Conclude sets what was tried and what was not, and the notes of all runs. all has the trials that the program has.
+func (r *Result) Conclude(b *baseline.Baseline, all []trial.Trial, left []trial.Untried, policy Policy) {
 	left = append(left, r.addTooShort()...)
 	left = slices.Concat(kindsNotTried(b), unseen(b), notReached(r.Cells), left, untriedInCells(r.Cells), longerOutage(r.Cells), longDowntime(b))
 	r.Tried, r.NotTried = tried(r.Cells), MergeReasons(WithoutGivenFlags(b.Spec, left))
 	if r.Replayed {
 		r.Tried = append(r.Tried, faults.Of(cell.Cell{Fault: cell.Replay}).Tried)
 	}
-	var all []note.Note
 	for _, sentence := range b.Spec.Brokers.Notes() {
-		all = append(all, note.Note{Name: note.Bypass, Text: sentence})
+		r.AddNotes(policy, note.Note{Name: note.Bypass, Text: sentence})
+	}
+	r.AddNotes(policy, slices.Concat(withoutCells(b, all), b.Notes)...)
+	for i := range r.Cells {
+		r.addNotesOf(&r.Cells[i])
 	}
 	r.Undecided = countUndecided(r.Cells)
-	r.gateNotes(append(all, b.Notes...), forbidden)
 	r.Notes = append(r.Notes[:0], judge.LimitDiffers(r.Notes)...)
 }
 

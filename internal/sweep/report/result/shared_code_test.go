@@ -123,7 +123,7 @@ func TestKnownBugInOtherFinding(t *testing.T) {
 	}
 	var plan []string
 	for i := range now.Cells {
-		now.Cells[i].Regate(Excuses{KnownBugs: KnownBugs(earlier)})
+		now.Cells[i].Regate(Policy{}.Since(earlier))
 		plan = append(plan, now.Cells[i].Name())
 	}
 	now.Broken = 0

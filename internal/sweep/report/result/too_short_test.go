@@ -44,9 +44,9 @@ func TestFaultThatIsTooShort(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			b := programThatEnds(0)
 			c.run.Verdict.State = verdict.ExactlyOnce
-			judged := result.Judge(c.run, b, result.Excuses{})
+			judged := result.Judge(c.run, b, result.Policy{})
 			r := result.Result{Cells: []result.CellResult{judged, judged}}
-			r.Conclude(b, nil, nil)
+			r.Conclude(b, nil, nil, result.Policy{})
 			var flags []string
 			for _, u := range r.NotTried {
 				flags = append(flags, u.Flag)

@@ -5,7 +5,7 @@
     <property name="compared" value="tables ledger and accounts, by the number of outputs of each record and values; topic invoices, by the number of outputs of each record"></property>
     <property name="tried" value="kills of the program at 3 of its requests to Kafka; a second instance; bad input; 4 calls to DATABASE_URL"></property>
     <property name="not tried" value="brokers that crash (use --brokers 3); order (use --ordered)"></property>
-    <property name="note" value="a record that is not JSON blocks its partition (to fail for this: --forbid any-block)"></property>
+    <property name="note" value="a record that is not JSON blocks its partition (to fail for this: --forbid blocked)"></property>
     <property name="not run" value="2 cells"></property>
   </properties>
   <testcase classname="fencepost.fetch" name="fetch/after/kill/first of billing" time="1.500"></testcase>
@@ -16,5 +16,5 @@
   <testcase classname="fencepost.fetch" name="fetch/after/handover/first of billing" time="0.000">
     <error message="not run: the sweep was interrupted after 2 of 4 cells"></error>
   </testcase>
-  <system-out>  compared   - tables ledger and accounts, by the number of outputs of each record and values&#xA;             - topic invoices, by the number of outputs of each record&#xA;  tried      kills of the program at 3 of its requests to Kafka; a second instance; bad input; 4 calls to DATABASE_URL&#xA;  not tried  - brokers that crash (use --brokers 3)&#xA;             - order (use --ordered)&#xA;  note       a record that is not JSON blocks its partition (to fail for this: --forbid any-block)&#xA;  not run    2 cells&#xA;FAILED in 14 s: the sweep was interrupted after 2 of 4 cells&#xA;</system-out>
+  <system-out>  compared   - tables ledger and accounts, by the number of outputs of each record and values&#xA;             - topic invoices, by the number of outputs of each record&#xA;  tried      kills of the program at 3 of its requests to Kafka; a second instance; bad input; 4 calls to DATABASE_URL&#xA;  not tried  - brokers that crash (use --brokers 3)&#xA;             - order (use --ordered)&#xA;  note       a record that is not JSON blocks its partition (to fail for this: --forbid blocked)&#xA;  not run    2 cells&#xA;FAILED in 14 s: the sweep was interrupted after 2 of 4 cells&#xA;</system-out>
 </testsuite>

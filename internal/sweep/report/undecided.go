@@ -1,0 +1,53 @@
+package report
+
+import (
+	"slices"
+
+	"github.com/fencepostmq/fencepost/internal/lists"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/note"
+	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
+	"github.com/fencepostmq/fencepost/internal/text"
+)
+
+// This file says why a sweep is undecided, and what decides it.
+
+func whyUndecided(r *result.Result, name string) string {
+	open := lists.Count(r.Cells, func(c result.CellResult) bool { return c.IsOpen })
+	switch {
+	case open > 0:
+		return "something went wrong under " + text.Plural(open, "fault") + ", but no run proves that " + name + " has a bug"
+	case slices.ContainsFunc(r.Notes, func(n note.Note) bool { return n.IsOpen && n.Dependency != "" }):
+		return "no fault was tried at a dependency that " + name + " writes"
+	}
+	return "no fault was tried, because " + name + " has no cell"
+}
+
+// The labels of the commands that decide a sweep.
+const (
+	forbidLabel = "if a bug"
+	allowLabel  = "if right"
+)
+
+// question returns the rows with all that is open, and with the commands that decide it.
+func question(r *result.Result) (all rows) {
+	if r.State() != result.Undecided {
+		return nil // the reader has a bug to fix first
+	}
+	var items []string
+	for i := range r.Findings {
+		if f := &r.Findings[i]; f.IsOpen && !f.IsBug() {
+			items = append(items, harm(r, f)+inSink(f.Sink)+" "+whenAll(r, f)+after("; ", f.Advice))
+		}
+	}
+	for _, n := range r.Notes {
+		if n.IsOpen {
+			items = append(items, n.Text)
+		}
+	}
+	all.add("undecided", yellow, items...)
+	if q := r.Question; q != nil {
+		all.add(forbidLabel, "", q.Forbid)
+		all.add(allowLabel, "", q.Allow)
+	}
+	return all
+}
