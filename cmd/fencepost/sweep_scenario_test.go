@@ -160,6 +160,7 @@ func TestScenarioProgram(t *testing.T) {
 			if err := f.applyScenario(flags); err != nil {
 				t.Fatal(err)
 			}
+			c.want.Confine = true
 			if diff := cmp.Diff(c.want, f.program.Program, cmpopts.EquateEmpty(), cmp.AllowUnexported(c.want)); diff != "" {
 				t.Errorf("(-want +got)\n%s", diff)
 			}

@@ -61,7 +61,7 @@ func TestClientCAErrors(t *testing.T) {
 		"add --tls auto":           {"--tls-client-ca", caFile},
 		"no such file":             {"--tls=auto", "--tls-client-ca", caFile + ".missing"},
 		"has no valid certificate": {"--tls=auto", "--tls-client-ca", commandtest.WriteFile(t, "ca.pem", "hello")},
-		"more than 1048576 bytes":  {"--tls=auto", "--tls-client-ca", commandtest.WriteFile(t, "ca.pem", strings.Repeat("a", 1<<20+1))},
+		"more than 16777216 bytes": {"--tls=auto", "--tls-client-ca", commandtest.WriteFile(t, "ca.pem", strings.Repeat("a", 16<<20+1))},
 	} {
 		if code, p := commandtest.Run(t, append(args, "--", "true")...); code != 2 || !strings.Contains(p.Stderr.String(), want) {
 			t.Errorf("%q: exit code %d, want 2 and %q in:\n%s", args, code, want, p.Stderr.String())

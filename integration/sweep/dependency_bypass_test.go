@@ -19,6 +19,9 @@ import (
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
 
+// unconfined is for the tests in which a program has to get past the proxy, or is no child of its command.
+const unconfined = "--confine=false"
+
 // usersRows returns the number of rows in the tables that the services write.
 func usersRows(t *testing.T, database string) string {
 	t.Helper()
@@ -82,7 +85,7 @@ func forwardPort(t *testing.T, port string) string {
 	return l.Addr().String()
 }
 
-// TestDependencyBypass has services that reach the user's database past the proxy. Each new database has no rows.
+// TestDependencyBypass has services without confinement that reach the user's database past the proxy. Each new database has no rows.
 func TestDependencyBypass(t *testing.T) {
 	t.Parallel()
 	pg := servertest.StartPostgres(t)
@@ -102,7 +105,7 @@ func TestDependencyBypass(t *testing.T) {
 		})
 	}
 	const quick = true
-	reporting := func(url string) []string { return []string{"--env", "REPORTING_URL=" + url} }
+	reporting := func(url string) []string { return []string{unconfined, "--env", "REPORTING_URL=" + url} }
 	sweep := []string{"sweep"}
 	needsLinux := func(t *testing.T) {
 		if runtime.GOOS != "linux" {

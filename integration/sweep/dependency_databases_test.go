@@ -77,7 +77,7 @@ func TestDependencyDatabases(t *testing.T) {
 		if runtime.GOOS != "linux" {
 			t.Skip("only Linux shows the connections of a program")
 		}
-		wantError(t, sweep(t, database, "sleep 60 | psql "+pg.URL(servertest.User, "postgres")), "connects to 127.0.0.1:"+pg.Port+" itself")
+		wantError(t, sweep(t, database, "sleep 60 | psql "+pg.URL(servertest.User, "postgres"), unconfined), "connects to 127.0.0.1:"+pg.Port+" itself")
 	})
 	t.Run("Ctrl-C", func(t *testing.T) {
 		writing(t).Signal(t, syscall.SIGINT)

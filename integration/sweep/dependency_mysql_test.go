@@ -22,7 +22,7 @@ func TestMySQLOriginal(t *testing.T) {
 	sweep := []string{"sweep"}
 	// The second pool has another user, so the sweep does not replace its URL.
 	reporting := func(database string) []string {
-		return []string{"--env", "REPORTING_URL=" + strings.Replace(database, servertest.User, servertest.Admin, 1)}
+		return []string{unconfined, "--env", "REPORTING_URL=" + strings.Replace(database, servertest.User, servertest.Admin, 1)}
 	}
 	needsLinux := func(t *testing.T) {
 		if runtime.GOOS != "linux" {

@@ -176,8 +176,8 @@ esac`)
 		t.Fatal(err)
 	}
 	dir := projectWith(t, "QUEUE=localhost:9092")
-	output, _ := inProject(t, dir, "init", "--", docker, "run", "--rm", "billing")
-	wantMatches(t, output, "-e QUEUE --rm billing", "give the container --network host", `\nREADY`)
+	output, _ := inProject(t, dir, "init", unconfined, "--", docker, "run", "--rm", "billing")
+	wantMatches(t, output, "-e QUEUE --rm billing", "give the container --network host", `\n +confine: false `, `\nREADY`)
 	containers, _ := filepath.Glob(filepath.Join(dir, "label=*"))
 	if len(containers) < 2 {
 		t.Fatalf("got the containers %q, want one for each start", containers)

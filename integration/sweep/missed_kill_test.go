@@ -15,7 +15,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
 )
 
-// startDaemon starts a daemon that runs services for its clients, and returns the flag by which they find it.
+// startDaemon starts a daemon that runs services for its clients, and returns the flags with which they reach it.
 func startDaemon(t *testing.T) []string {
 	dir, err := os.MkdirTemp("", "daemon") // the path of a socket must be short
 	if err != nil {
@@ -25,7 +25,7 @@ func startDaemon(t *testing.T) []string {
 	daemon := commandtest.Start(t, nil, "", service(t, "", "")[1], "daemon", dir)
 	t.Cleanup(func() { daemon.Signal(t, syscall.SIGTERM) }) // it ends the services that a kill has missed
 	daemon.Find(t, &daemon.Stdout, "listening")
-	return []string{"--env", "DAEMON=" + filepath.Join(dir, "socket")}
+	return []string{unconfined, "--env", "DAEMON=" + filepath.Join(dir, "socket")}
 }
 
 // TestMissedKill has sweeps of one cell, so that no other cell can notice the kill that misses.

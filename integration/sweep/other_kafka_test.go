@@ -30,7 +30,7 @@ func TestOtherKafka(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
 			_, other := commandtest.Serve(t)
-			code, p := commandtest.Run(t, slices.Concat([]string{"sweep", "--env", "OTHER_KAFKA=" + other}, c.args)...)
+			code, p := commandtest.Run(t, slices.Concat([]string{"sweep", "--env", "OTHER_KAFKA=" + other, "--may-connect", other}, c.args)...)
 			if code != c.code {
 				t.Errorf("exit code %d, want %d", code, c.code)
 			}

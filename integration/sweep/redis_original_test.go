@@ -74,7 +74,7 @@ func TestDependencyRedisPastTheProxy(t *testing.T) {
 	t.Parallel()
 	url := usersRedis(t)
 	script := commandtest.WriteFile(t, "start", "FIRST_COMMAND=PING REDIS_URL="+url+` exec "$@"`)
-	flags := []string{"sweep", "--list", "--input", "orders=" + ordersFile(t), "--dependency", "REDIS_URL=" + url, "--dependency", "DATABASE_URL=" + newBilling(t, postgres.Get(t))}
+	flags := []string{"sweep", unconfined, "--list", "--input", "orders=" + ordersFile(t), "--dependency", "REDIS_URL=" + url, "--dependency", "DATABASE_URL=" + newBilling(t, postgres.Get(t))}
 	output, code := inProject(t, t.TempDir(), append(flags, slices.Insert(command, 1, "sh", script)...)...)
 	if code != 2 || !strings.Contains(output, "and not to the address in REDIS_URL") {
 		t.Errorf("exit code %d:\n%s", code, output)

@@ -50,7 +50,7 @@ func TestDependencyRedis(t *testing.T) {
 	sweep := func(t *testing.T, design, bug string, flags ...string) result.Result {
 		command := service(t, design, bug)
 		t.Parallel()
-		flags = append(flags, "--input", "orders="+ordersFile(t), "--dependency", "REDIS_URL="+usersRedis(t), "--forbid", "real-data")
+		flags = append(flags, "--input", "orders="+ordersFile(t), "--dependency", "REDIS_URL="+usersRedis(t))
 		if design != "redis-balance" {
 			flags = append(flags, "--dependency", "DATABASE_URL="+newBilling(t, postgres.Get(t)), "--expect", "ledger=exactly-once")
 		}

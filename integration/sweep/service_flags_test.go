@@ -38,7 +38,7 @@ func TestSweepNotes(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { cache.Close() })
-	args := slices.Concat([]string{"sweep", "--verbose", "--only", "tombstone", "--topic", "audit", "--topic", "orders.DLT", "--teardown", "echo no server; exit 7", "--forbid", "blocked"},
+	args := slices.Concat([]string{"sweep", "--verbose", "--only", "tombstone", "--topic", "audit", "--topic", "orders.DLT", "--teardown", "echo no server; exit 7", "--forbid", "blocked", "--may-connect", cache.Addr().String()},
 		flagsOf(t, "noisy"), service(t, "noisy", ""))
 	p := commandtest.Start(t, []string{"CACHE=" + cache.Addr().String()}, "", commandtest.Path(t), args...)
 	if code := p.Wait(t); code != 1 {

@@ -184,7 +184,7 @@ func TestVariables(t *testing.T) {
 		process, processes := teller(t, "process")
 		signal, signals := teller(t, "signal")
 		sweepCommand(t, []string{"PGAPPNAME="}, flagsOf(t, "ledger"), []string{
-			"--only", "side-by-side", "--instances", "2", "--topic", "orders:2", "--registry", "--template", commandtest.WriteFile(t, "run.txt", "{run}"),
+			unconfined, "--only", "side-by-side", "--instances", "2", "--topic", "orders:2", "--registry", "--template", commandtest.WriteFile(t, "run.txt", "{run}"),
 			"--dependency", "NAME=" + postgres.Get(t).NewDatabase(t, ""),
 			"--process", "billing=echo $$ >{dir}/pid-{instance}; " + process + " && exec " + service(t, "", "")[1] + " inbox {dir}",
 			"--signal", signal + " && kill -s {signal} $(cat {dir}/pid-{instance})",
@@ -222,7 +222,7 @@ var (
 	documentedVariable    = regexp.MustCompile(`\b((FENCEPOST|KAFKA|SPRING_KAFKA|SCHEMA_REGISTRY)_|PG)[A-Z][A-Z0-9_]+\b`)
 	exampleName           = regexp.MustCompile(`^(\{)[A-Z_]+|(:)\w+`)
 	// notSet matches the names that Fencepost only reads, or that belong to others.
-	notSet = regexp.MustCompile(`^(FENCEPOST_BINARY|KAFKA_BROKERS|KAFKA_PORT.*|KAFKA_STORAGE_ERROR|PG(HOST|PORT|USER|PASSWORD|PASSFILE|DATABASE|SSL.*))$`)
+	notSet = regexp.MustCompile(`^(FENCEPOST_(BINARY|CONFINE)|KAFKA_BROKERS|KAFKA_PORT.*|KAFKA_STORAGE_ERROR|PG(HOST|PORT|USER|PASSWORD|PASSFILE|DATABASE|SSL.*))$`)
 )
 
 // TestVariablesOfManual fails if the manual has a variable or a placeholder that TestVariables does not check, or lacks one.

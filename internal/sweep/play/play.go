@@ -170,7 +170,7 @@ func (p *Player) config(at Setting) *stage.Config {
 	if p.script.TwoInstances || s.ProcessCount() > 1 {
 		c.Launch.Listen = append(c.Launch.Listen, slices.Repeat([]string{anyPort}, s.ProcessCount())...)
 	}
-	if isPlain := p.isSingle() && len(s.Inputs)+len(s.Dependencies) == 0; !isPlain { // a plain run does what the user's own start would
+	if !p.isSingle() || s.RepeatsWork() {
 		c.Launch.Protected = s.Cluster
 	}
 	if t.AtLaunch {

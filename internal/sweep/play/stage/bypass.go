@@ -25,7 +25,7 @@ func (v *Variables) protect(env []string, instance int) []string {
 				env = append(env, name+"="+p.vars(instance)[p.name])
 			}
 		}
-		if values["PGAPPNAME"] == "" && p.Kind.IsDatabase() {
+		if instance > 0 && values["PGAPPNAME"] == "" && p.Kind.IsDatabase() {
 			env = append(env, "PGAPPNAME="+server.Application())
 		}
 	}
