@@ -16,6 +16,8 @@
 package kafkatest
 
 import (
+	"sync/atomic"
+
 	"github.com/fencepostmq/fencepost/internal/server"
 	"github.com/fencepostmq/fencepost/internal/server/listener"
 )
@@ -25,6 +27,8 @@ import (
 type Broker struct {
 	access
 	server *server.Server
+
+	askedForVerdict atomic.Bool // then the test judges the records itself
 }
 
 // access lets server.Of return the parts of a Broker. The alias keeps the embedded field private.

@@ -167,7 +167,7 @@ func Ordered() Option {
 	}
 }
 
-// Strict makes the verdict fail if it has a doubt. Without this option, a doubt is only reported.
+// Strict makes the verdict fail for every doubt, also for one that is excused otherwise, and for a probable duplicate.
 func Strict() Option {
 	return func(c *server.Config) error {
 		c.Criteria.Strict = true

@@ -3,6 +3,7 @@ package kafkatest
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/fencepostmq/fencepost/internal/text"
@@ -20,7 +21,8 @@ type TB interface {
 }
 
 // RunT starts a broker for a test and closes it when the test ends. The test fails if a fault
-// rule never fired. If the test fails, RunT logs the seed, the fault rules and the last events.
+// rule never fired. If a rule has fired and the test has never asked for the verdict, it also fails for a proved
+// duplicate or a false acknowledgement. If the test fails, RunT logs the seed, the fault rules and the last events.
 func RunT(t TB, options ...Option) *Broker {
 	t.Helper()
 	b, err := Run(options...)
@@ -42,6 +44,7 @@ func RunT(t TB, options ...Option) *Broker {
 		for _, s := range b.Unfired() {
 			t.Errorf("%s", s.Report())
 		}
+		b.checkUnnoticed(t)
 		if t.Failed() {
 			for _, note := range b.server.MissingTopics() {
 				t.Logf("%s", note)
@@ -50,6 +53,25 @@ func RunT(t TB, options ...Option) *Broker {
 		}
 	})
 	return b
+}
+
+// checkUnnoticed fails a test without a check of its own for damage that a fault has caused. The broker is closed, so nothing waits.
+// Other findings do not count, because such a test may expect the error that its client gets.
+func (b *Broker) checkUnnoticed(t TB) {
+	t.Helper()
+	hasFired := slices.ContainsFunc(b.Faults(), func(f FaultStatus) bool { return f.Fired > 0 && !f.Rule.IsObserver() })
+	if !hasFired || b.askedForVerdict.Load() {
+		return
+	}
+	v, err := b.Verdict(context.Background())
+	if err != nil {
+		t.Errorf("fencepost: %v", err)
+	}
+	for _, topic := range verdict.InGo(v, b.server.Config.Package).Topics {
+		if verdict.HasUnnoticedDamage(topic) {
+			t.Errorf("%sno client notices this; a test that means it calls Broker.Verdict", topic)
+		}
+	}
 }
 
 // logCompactionWarning belongs at the end of a test, because a client may create the topic at any time.
@@ -66,7 +88,7 @@ func (b *Broker) logCompactionWarning(t TB) {
 
 // CheckExactlyOnce fails the test unless every record of the topics is stored exactly once and
 // its producer got a response that says so. Without topics it checks all topics. It waits for
-// records that a client may still send again, see VerdictWait. It logs doubts, see Strict.
+// records that a client may still send again, see VerdictWait. An undecided verdict fails the test with the word UNDECIDED.
 func (b *Broker) CheckExactlyOnce(t TB, topics ...string) {
 	t.Helper()
 	b.check(t, verdict.PromiseExactlyOnce, topics)
@@ -101,6 +123,9 @@ func (b *Broker) check(t TB, expect verdict.Promise, topics []string) {
 		} else if topic.State != ExactlyOnce {
 			t.Errorf("%s", strings.TrimSuffix(topic.String(), "\n"))
 		}
+	}
+	if v.State == Pending && len(v.Topics) > 0 {
+		t.Errorf("%s", strings.Join(append([]string{verdict.ResultUndecided.Word() + ": not every record could be judged"}, v.Limits...), "\n"))
 	}
 	for _, topic := range topics {
 		if !produced[topic] {

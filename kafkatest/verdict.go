@@ -9,7 +9,7 @@ import (
 )
 
 // Verdict reports for each topic whether its records were written exactly once. Its method String
-// formats it as text, and State.Passed reports whether it passes.
+// formats it as text, and State.Result returns "passed", "undecided" or "failed".
 //
 //	State                            // the worst of all topics: ExactlyOnce, AtLeastOnce, Undecided, Pending or NotExactlyOnce
 //	Topics []struct                  // sorted by name
@@ -29,6 +29,7 @@ import (
 //	            Partition, Sequence int32
 //	            Epoch int16
 //	            Time time.Time
+//	    DecidedBy string             // what would prove or refute probable duplicates
 //	    Totals map[Kind]int          // the number of records for each kind of finding
 //	    Doubts []struct              // they make the topic Undecided
 //	        Kind
@@ -93,6 +94,7 @@ func (b *Broker) Verdict(ctx context.Context, query ...Query) (Verdict, error) {
 	if len(query) > 1 {
 		return Verdict{}, fmt.Errorf("%d queries for one verdict: want at most 1", len(query))
 	}
+	b.askedForVerdict.Store(true)
 	var q Query
 	if len(query) == 1 {
 		q = query[0]

@@ -42,13 +42,13 @@ With --output json, the verdict is printed as JSON, and the rest to standard err
 			if err != nil {
 				return err
 			}
-			if err := output.print(cmd, web.NewVerdict(v, nil), strings.Join(text.Wrap("", v.String(), columns(out)), "\n")); err != nil {
+			if err := output.print(cmd, web.NewVerdict(v, web.Conclude(v, nil)), strings.Join(text.Wrap("", v.String(), columns(out)), "\n")); err != nil {
 				return err
 			}
 			if err := showSweep(cmd.Context(), out); err != nil && cmd.Context().Err() == nil {
 				return fmt.Errorf("the demo failed: %w", err)
 			}
-			return verdictExitCode(v).asError()
+			return exitCodeOf(v.State.Result()).asError()
 		},
 	}
 	cmd.Flags().Uint64Var(&seed, "seed", 42, "seed of all random choices")

@@ -22,16 +22,17 @@ import (
 	"github.com/fencepostmq/fencepost/internal/server"
 	"github.com/fencepostmq/fencepost/internal/sweep/program/process"
 	"github.com/fencepostmq/fencepost/internal/text"
+	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/fencepostmq/fencepost/internal/web"
 	"github.com/spf13/cobra"
 )
 
 // Exit codes.
 const (
-	exitOK      = 0
-	exitFailed  = 1 // a record was not written exactly once, or a fault rule never fired
-	exitError   = 2 // the command could not do its work: invalid flags, an address that cannot be used, no broker
-	exitPending = 3 // a client may still send a record again
+	exitOK        = 0
+	exitFailed    = 1 // a record was not written exactly once, or a fault rule never fired
+	exitError     = 2 // the command could not do its work: invalid flags, an address that cannot be used, no broker
+	exitUndecided = 3 // something may have gone wrong, and the run has no proof
 
 	exitInterrupted = 130 // as after any program that Ctrl-C has ended
 )
@@ -89,12 +90,12 @@ func (c exitCode) asError() error {
 	return c
 }
 
-func verdictExitCode(v fencepost.Verdict) exitCode {
-	switch v.State {
-	case fencepost.ExactlyOnce, fencepost.AtLeastOnce:
+func exitCodeOf(r verdict.Result) exitCode {
+	switch r {
+	case verdict.ResultPassed:
 		return exitOK
-	case fencepost.Pending:
-		return exitPending
+	case verdict.ResultUndecided:
+		return exitUndecided
 	}
 	return exitFailed
 }

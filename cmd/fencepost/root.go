@@ -6,17 +6,14 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/internal/server"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
-	"github.com/fencepostmq/fencepost/internal/sweep/report"
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
-	"github.com/fencepostmq/fencepost/internal/text"
-	"github.com/fencepostmq/fencepost/internal/verdict"
-	"github.com/fencepostmq/fencepost/internal/web"
 	"github.com/spf13/cobra"
 )
 
@@ -30,11 +27,11 @@ func newRoot() *cobra.Command {
 ends, or at Ctrl-C, a report says whether every record was written exactly once.
 
 Exit codes:
-  0  every record was written exactly once, or as --expect says, and every fault rule fired
-  1  the report has a finding, a rule never fired, or the program neither wrote nor read a record
+  0  PASSED: every record was written exactly once, or as --expect says, and every fault rule fired
+  1  FAILED: the run has proved damage, a rule never fired, or the program neither wrote nor read a record
   2  invalid flags, or an address or a file that cannot be used
-  3  some records could not be judged; the report names the limit
-If the report is good but the program fails, the exit code is the program's.`,
+  3  UNDECIDED: something may have gone wrong; the report says what would decide it
+If the program fails and the report does not, the exit code is the program's.`,
 		Example: `  fencepost --topic orders:3
   fencepost --fault 'disconnect after produce attempt=1 times=all' \
     -- ./my-producer`,
@@ -161,12 +158,12 @@ func (s session) serve(cmd *cobra.Command) error {
 		go onEOF(cmd.InOrStdin(), cancel)
 	}
 	<-ctx.Done()
-	b.Close()
-	_, code, err := s.report(report, b, exitOK)
-	if err != nil {
-		return err
+	var end ending
+	if server.Of(b).Faults.IsResponseAwaited() {
+		end.cutShort = time.Now()
 	}
-	return code.asError()
+	b.Close()
+	return s.report(report, b, end)
 }
 
 func onEOF(r io.Reader, f func()) {
@@ -190,98 +187,4 @@ func newReadyMessage(b *fencepost.Broker) readyMessage {
 		r.HTTP = "http://" + b.HTTPAddr()
 	}
 	return r
-}
-
-// nothingStoredHint says why no record is stored. It returns "" if there are records, or if none were expected.
-func nothingStoredHint(v fencepost.Verdict, code exitCode, connected bool, faults []fencepost.FaultStatus) string {
-	fired := slices.IndexFunc(faults, func(f fencepost.FaultStatus) bool { return f.Fired > 0 && !f.Rule.IsObserver() })
-	switch {
-	case v.WasReset() && !v.Stored(): // the records before it have had their verdict
-		return ""
-	case verdict.OnlyConsumed(&v):
-		return ""
-	case v.Produced():
-		if code == exitOK && !v.Stored() {
-			return verdict.NothingStored
-		}
-		return ""
-	case len(v.Topics) > 0 && code == exitOK: // --records expects none
-		return ""
-	case len(v.Ignored) > 0:
-		return verdict.AllIgnored
-	case verdict.MissesTopic(&v): // a note names the topic
-		return "the program connected but produced nothing"
-	case fired >= 0:
-		return fmt.Sprintf("the program produced nothing after %q: its client may have given up", faults[fired].Rule)
-	case connected:
-		return "the program connected but produced nothing: " + verdict.NoFlush
-	}
-	return "does the program read KAFKA_BOOTSTRAP_SERVERS? If so, " + verdict.NoFlush
-}
-
-// report writes the verdict and the fault rules that never fired to w, or to the file of --report.
-// It also returns the verdict and the exit code.
-func (s session) report(w io.Writer, b *fencepost.Broker, programCode int) (v fencepost.Verdict, code exitCode, err error) {
-	s.watcher.stop()
-	if v, err = s.flags.verdict(context.Background(), b); err != nil {
-		return v, exitPending, err
-	}
-	if programCode != exitOK {
-		v = verdict.AfterFailure(v)
-	}
-	unfired := b.Unfired()
-	switch code = verdictExitCode(v); {
-	case s.flags.expect.all == expectNothing:
-		code = exitOK
-	case len(unfired) > 0 || s.programBreaks():
-		code = exitFailed
-	}
-	if s.flags.reportFile == "" {
-		return v, code, s.write(w, v, unfired, code == exitOK)
-	}
-	f, err := os.Create(s.flags.reportFile)
-	if err != nil {
-		return v, code, fmt.Errorf("--report: %w", err)
-	}
-	if err := errors.Join(s.write(f, v, unfired, code == exitOK), f.Close()); err != nil {
-		return v, code, fmt.Errorf("--report: %w", err)
-	}
-	return v, code, nil
-}
-
-// secrets returns what the report of a run must not show.
-func (s session) secrets(v fencepost.Verdict) *text.Redactor {
-	names := slices.Clone(v.Ignored)
-	for _, topic := range v.Topics {
-		names = append(names, topic.Name)
-	}
-	for _, group := range v.Groups {
-		names = append(names, group.Name)
-	}
-	if s.program != nil {
-		return s.program.Secrets().Names(names...)
-	}
-	o := s.flags.addTo(s.flags.program.Options)
-	return o.Redactor().Names(names...)
-}
-
-func (s session) write(w io.Writer, r fencepost.Verdict, unfired []fencepost.FaultStatus, ok bool) error {
-	v := struct {
-		web.Verdict
-		Program *result.SingleResult `json:"program,omitempty"`
-	}{web.NewVerdict(r, unfired), s.program}
-	result.RedactTexts(&v.Verdict, s.secrets(r)) // it quotes records
-	if v.OK = ok; s.program != nil {
-		if s.flags.program.Effects != "" { // then a program need not produce
-			v.Text = strings.TrimPrefix(v.Text, verdict.NothingProduced)
-		}
-		v.Text += report.SingleText(s.program)
-	}
-	if s.flags.output == outputJSON {
-		e := json.NewEncoder(w)
-		e.SetIndent("", "  ")
-		return e.Encode(v)
-	}
-	_, err := io.WriteString(w, v.Text)
-	return err
 }

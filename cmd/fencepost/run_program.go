@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/fencepostmq/fencepost"
@@ -14,7 +13,6 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 	"github.com/fencepostmq/fencepost/internal/sweep/play/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/program/process"
-	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
 	"github.com/spf13/cobra"
 )
 
@@ -50,7 +48,7 @@ func (s session) runProgram(cmd *cobra.Command, args []string) error {
 	}
 	used := &usedBroker{Broker: b}
 	used.Finish(context.WithoutCancel(cmd.Context())) // signals went to the program, which decided when to end
-	return s.judge(cmd, used, code)
+	return s.judge(cmd, used, ending{programCode: code})
 }
 
 // needsSupervisor reports whether a program has a flag that a plain run would ignore.
@@ -129,37 +127,26 @@ func (s session) supervise(cmd *cobra.Command) error {
 		return s.startFailed(err)
 	}
 	s.program = result
-	return s.judge(cmd, b, result.ExitCode)
+	return s.judge(cmd, b, ending{programCode: result.ExitCode, cutShort: result.CutShort})
 }
 
 // judge prints the report after the program has ended, and returns the exit code.
-func (s session) judge(cmd *cobra.Command, b *usedBroker, programCode int) error {
+func (s session) judge(cmd *cobra.Command, b *usedBroker, end ending) error {
 	connected := b.connected()
 	b.Close()
-	v, code, err := s.report(s.err, b.Broker, programCode)
-	if err != nil {
-		return err
-	}
 	hasEffects := (s.flags.program.Effects != "" || len(s.flags.program.Dependencies) > 0) && connected
-	if hint := nothingStoredHint(v, code, connected, b.Faults()); hint != "" && !s.flags.records.none && !hasEffects {
+	end.whyEmpty = func(v fencepost.Verdict, hasPassed bool) string {
+		hint := nothingStoredHint(v, hasPassed, connected, b.Faults())
+		if hint == "" || s.flags.records.none || hasEffects {
+			return ""
+		}
 		if err := b.UpstreamError(); err != nil {
 			hint = describe(err, cmd)
 		}
 		if kept := stage.KeptBrokersHint(s.flags.program.Command); kept != "" && !connected && !s.flags.program.Managed() {
 			hint += "\n" + kept
 		}
-		fmt.Fprintln(s.err, hint)
-		if programCode == exitOK && s.flags.expect.all != expectNothing {
-			code = exitFailed
-		}
+		return hint
 	}
-	if code == exitOK {
-		code = exitCode(programCode)
-	}
-	return code.asError()
-}
-
-// programBreaks reports whether the outputs of a supervised program break its promise.
-func (s session) programBreaks() bool {
-	return s.program != nil && slices.ContainsFunc(s.program.Problems, func(p result.Problem) bool { return p.Breaks })
+	return s.report(s.err, b.Broker, end)
 }

@@ -34,7 +34,7 @@ func (f *sweepFlags) conclude(cmd *cobra.Command, r *result.Result, sweepErr err
 	case err != nil, r.Passed():
 		return err
 	case r.State() == result.Undecided:
-		return exitCode(exitPending)
+		return exitCode(exitUndecided)
 	}
 	return exitCode(exitFailed)
 }

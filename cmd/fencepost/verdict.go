@@ -21,9 +21,9 @@ func newVerdict() *cobra.Command {
 		Long: `Ask a running broker whether every record was written exactly once.
 
 Exit codes:
-  0  every record was written exactly once
-  1  some record was not; with --final also if nothing was produced, or if a fault rule never fired
-  3  not decided, because a client may still send a record again`,
+  0  PASSED: every record was written exactly once
+  1  FAILED: some record was not; with --final also if nothing was produced, or if a fault rule never fired
+  3  UNDECIDED: a doubt may hide damage, or a client may still send a record again`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			query := url.Values{"topic": args, "records": records, "ignore": ignore}
 			if expect != "" {
@@ -45,10 +45,7 @@ Exit codes:
 			if err != nil {
 				return err
 			}
-			if final && !v.OK {
-				return exitCode(exitFailed)
-			}
-			return verdictExitCode(v.Report).asError()
+			return exitCodeOf(v.Result).asError()
 		},
 	}
 	c.register(cmd)
@@ -59,7 +56,7 @@ Exit codes:
 	flags.StringArrayVar(&records, "records", nil, "expect `TOPIC=N` records; repeatable")
 	flags.StringVar(&expect, "expect", "", "expect `exactly-once|at-least-once` (default: as the broker does)")
 	flags.StringArrayVar(&ignore, "ignore", nil, "do not judge the topics that match `PATTERN`; repeatable")
-	flags.BoolVar(&strict, "strict", false, "fail if the verdict has a doubt")
+	flags.BoolVar(&strict, "strict", false, "fail for every doubt, and for a probable duplicate")
 	flags.BoolVar(&ordered, "ordered", false, "fail if records are out of order")
 	return cmd
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"time"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
@@ -19,13 +20,15 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/play/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
 	"github.com/fencepostmq/fencepost/internal/text"
+	"github.com/fencepostmq/fencepost/internal/verdict"
 )
 
 // Single runs a program once, against the broker that start returns and with the fault rules of that broker. The program
 // is fed, killed and started again as in a cell. When ctx ends, it gets SIGTERM.
 //
-// Only if a fault has fired and the outputs do not have each input record once does the program run again: twice, without faults,
-// with brokers of Options.Start. Then the comparison tells a lost record from one that the program filters out.
+// After a fault the program may run again: twice, without faults, with brokers of Options.Start. That happens if the outputs do not have
+// each input record once, or if the verdict has a doubt. The comparison tells a lost record from one that the program filters out,
+// and finds a value that repeated work has changed.
 //
 // stdout and stderr must be safe for concurrent use.
 func Single(ctx context.Context, o Options, start func(stage.Launch) (play.Broker, error), stdout, stderr io.Writer) (*result.SingleResult, error) {
@@ -47,7 +50,12 @@ func Single(ctx context.Context, o Options, start func(stage.Launch) (play.Broke
 	if o.InOrder {
 		s.spec = s.spec.InOrder(spec.Order{IsGiven: true})
 	}
-	at := play.Setting{Spec: s.spec, Baseline: &baseline.Baseline{Spec: s.spec, Program: o.PresumedKind()}, Start: start, Stdout: stdout, Stderr: stderr}
+	at := play.Setting{Spec: s.spec, Baseline: &baseline.Baseline{Spec: s.spec, Program: o.PresumedKind()}, Stdout: stdout, Stderr: stderr}
+	var broker play.Broker
+	at.Start = func(l stage.Launch) (_ play.Broker, err error) {
+		broker, err = start(l)
+		return broker, err
+	}
 	var seen obstacles
 	at.Obstacle = seen.add
 	r, err := s.runner.Play(s.ctx, runner.Run{At: at, Script: play.Once, Trial: trial.Trial{Purpose: trial.Single}})
@@ -69,8 +77,11 @@ func Single(ctx context.Context, o Options, start func(stage.Launch) (play.Broke
 	}
 	s.explainRefusals(r.ExitCode != 0)
 	single := &result.SingleResult{ExitCode: r.ExitCode, Restarts: r.Restarts, Input: s.spec.Input.Len()}
+	if r.Reached && r.Terminated && (single.Input == 0 || !recording.ProgressOf(r).IsSettled()) {
+		single.CutShort = time.Now()
+	}
 	if single.Input > 0 && ctx.Err() == nil {
-		err = s.judgeSingle(s.ctx, r, single)
+		err = s.judgeSingle(s.ctx, r, broker, single)
 	}
 	single.Redact(s.secrets())
 	return single, s.redacted(err)
@@ -89,10 +100,15 @@ func (s *session) explainRefusals(hasFailed bool) {
 	}
 }
 
-func (s *session) judgeSingle(ctx context.Context, r *recording.Recording, single *result.SingleResult) error {
+func (s *session) judgeSingle(ctx context.Context, r *recording.Recording, broker play.Broker, single *result.SingleResult) error {
+	v, err := broker.Verdict(ctx, verdict.Query{Final: true})
+	if err != nil {
+		return err
+	}
 	x := s.spec.Input.Index
 	t, hasAmounts := x.Trace(r.Outputs), len(s.spec.Aggregates) > 0 || r.Reached && len(s.spec.DependencySpecs) > 0
-	single.Whole = t.One == single.Input && !hasAmounts
+	isDoubted := r.Reached && verdict.IsDoubted(v)
+	single.Whole = t.One == single.Input && !hasAmounts && !isDoubted
 	if single.Whole {
 		return nil
 	}
@@ -109,11 +125,12 @@ func (s *session) judgeSingle(ctx context.Context, r *recording.Recording, singl
 		return err
 	} else if err != nil {
 		single.Note = "the outputs cannot be compared: " + err.Error()
+		single.Unexplained = t.One < single.Input && len(t.None) < single.Input
 		return ctx.Err()
 	}
-	findings := b.Reference.Compare(r.Outputs)
-	single.Compared, single.Whole = true, len(findings) == 0
-	single.SetProblems(judge.Explain(&judge.Decision{}, r, b, &judge.Rules{}, findings, nil))
+	d := judge.DecideSingle(r, b, !single.CutShort.IsZero())
+	single.Compared, single.Whole, single.Unfinished, single.Uncompared = true, d.IsWhole, d.Unfinished, b.Survey.Skipped
+	single.SetProblems(d.Problems)
 	for i, p := range single.Problems {
 		if p.MayBeOnlyLogged {
 			single.Problems[i].Advice = "a sweep finds out whether that is only a log"

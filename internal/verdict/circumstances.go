@@ -2,7 +2,9 @@ package verdict
 
 import (
 	"slices"
+	"strings"
 
+	"github.com/fencepostmq/fencepost/internal/text"
 	"github.com/fencepostmq/fencepost/internal/verdict/check"
 	"github.com/fencepostmq/fencepost/internal/verdict/facts"
 )
@@ -28,6 +30,55 @@ func (c circumstances) excuse(kind DoubtKind) bool {
 		return !c.faulted || len(c.outputs) == 0
 	}
 	return false
+}
+
+// These are the answers to a doubt that name no topic.
+const (
+	byPromise = "--expect at-least-once if duplicates are harmless"
+	byEffects = "--input with --effects, to compare what the program has done"
+)
+
+// decidedBy names the flags that answer a doubt in this run.
+func (c circumstances) decidedBy(kind DoubtKind) string {
+	either := func(answers ...string) string { return strings.Join(answers, ", or ") }
+	switch kind {
+	case DoubtUnheard:
+		return "the program's own result"
+	case DoubtBeforeRestart:
+		return byPromise
+	case DoubtAborted, DoubtUnacknowledged:
+		return byRecords(c.topic)
+	case DoubtReplaced:
+		return either(byRecords(c.topic), byIdentity(c.topic))
+	case DoubtPassed:
+		if len(c.outputs) == 0 {
+			return byEffects
+		}
+		return byRecords(c.outputs...)
+	case DoubtReadAgain:
+		if len(c.outputs) == 0 {
+			return either(byPromise, byEffects)
+		}
+		return either(byRecords(c.outputs...), byIdentity(c.outputs...), byPromise)
+	}
+	return either(byRecords(c.topic), byIdentity(c.topic), byPromise)
+}
+
+// byRecords leaves the number to the user, because the number of this run would approve its damage.
+func byRecords(topics ...string) string {
+	var flags []string
+	for _, topic := range topics {
+		flags = append(flags, "--records "+text.Printable(topic)+"=N")
+	}
+	return text.JoinAnd(flags) + " with the right number"
+}
+
+func byIdentity(topics ...string) string {
+	identity := "key"
+	if len(topics) == 1 {
+		identity = text.Printable(topics[0]) + ":key"
+	}
+	return "--identity " + identity + " if each record has its own key"
 }
 
 // outputsOf returns the topics that the consumers of a topic may have written: those with records that none of its groups reads.

@@ -65,27 +65,26 @@ var doubtTexts = []struct {
 	one, many string // follow the number of records
 	rest      string
 	unless    string // what would make "exactly once" untrue, in a few words
-	decidedBy string
-	onlyExtra bool // at worst, a record is stored twice or without its client knowing
+	onlyExtra bool   // at worst, a record is stored twice or without its client knowing
 }{
 	{DoubtPassed, "record was", "records were", "never sent to group %q, which went past them: after a seek, or after retention had removed them",
-		"a consumer group skipped input by mistake", "--records for its output", false},
+		"a consumer group skipped input by mistake", false},
 	{DoubtAborted, "record was", "records were", "aborted after an error, and no equal ones were committed later",
-		"aborted records were needed", "--records", false},
+		"aborted records were needed", false},
 	{DoubtReplaced, "record", "records", "failed, and a similar one is stored: the same record, or another?",
-		"a record that failed was not sent again", "--identity or --records", false},
+		"a record that failed was not sent again", false},
 	{DoubtUnacknowledged, "", "", "with acks=0, records leave no trace that a client wrote to a connection as it ended",
-		"records with acks=0 were lost", "--records", false},
+		"records with acks=0 were lost", false},
 	{DoubtReadAgain, "record was", "records were", "sent to group %q twice, and may have been processed twice",
-		"input was processed twice", "--identity or --records for its output", true},
+		"input was processed twice", true},
 	{DoubtEqual, "record equals", "records equal", "an earlier one: on purpose, or written twice?",
-		"equal records are duplicates", "--identity or --records", true},
+		"equal records are duplicates", true},
 	{DoubtBeforeRestart, "record equals", "records equal", "one from before the broker's restart: on purpose, or written twice?",
-		"a record from before the restart was written again", "the records, which fencepost records prints", true},
+		"a record from before the restart was written again", true},
 	{DoubtWaited, "record", "records", "waited for long while the client wrote others: written again with another value?",
-		"a record was written again with another value", "--identity or --records", true},
+		"a record was written again with another value", true},
 	{DoubtUnheard, "record is", "records are", "stored, but the client may have given up before it learned that",
-		"the client gave up before a late response", "the program's own result", true},
+		"the client gave up before a late response", true},
 }
 
 // describeDoubts writes the sentences of the doubts that matter for a promise.
@@ -113,23 +112,23 @@ func describeDoubts(found map[string]*check.Doubt, promise Promise, c circumstan
 		if d.Example != nil && d.Example.Name() != "" {
 			sentence += " (" + choose(d.Records, "", "such as ") + d.Example.Name() + ")"
 		}
-		all = append(all, Doubt{Kind: t.kind, Records: d.Records, Text: sentence, DecidedBy: t.decidedBy, Excused: c.excuse(t.kind)})
+		all = append(all, Doubt{Kind: t.kind, Records: d.Records, Text: sentence, DecidedBy: c.decidedBy(t.kind), Excused: c.excuse(t.kind)})
 	}
 	return all
 }
 
-// unless says in one phrase what would make the state of a topic untrue, and what decides it. It is empty without doubts.
+// unless says in one phrase what would make the state of a topic untrue. It is empty without doubts.
 func unless(doubts []Doubt) string {
-	var causes, deciders []string
+	var causes []string
 	for _, t := range doubtTexts {
-		if i := slices.IndexFunc(doubts, func(d Doubt) bool { return d.Kind == t.kind }); i >= 0 {
-			causes, deciders = append(causes, t.unless), text.AppendNew(deciders, doubts[i].DecidedBy)
+		if slices.ContainsFunc(doubts, func(d Doubt) bool { return d.Kind == t.kind }) {
+			causes = append(causes, t.unless)
 		}
 	}
 	if len(causes) == 0 {
 		return ""
 	}
-	return fmt.Sprintf(" unless %s (decided by %s)", strings.Join(causes, ", or "), strings.Join(deciders, "; "))
+	return " unless " + strings.Join(causes, ", or ")
 }
 
 // rewinds says why a group read input again.

@@ -2,24 +2,17 @@ package verdict
 
 import (
 	"cmp"
-	"regexp"
-	"slices"
-	"strings"
-
-	"github.com/fencepostmq/fencepost/internal/text"
 )
 
 // This file words a report for a Go test, which has options in place of flags. api is the package of those options: kafkatest or fencepost.
 
 // optionsOfFlags has the option for each flag that a message of the broker names. A flag with its value comes before the flag alone.
-var optionsOfFlags = []struct {
-	flag   func() *regexp.Regexp
-	option string
-}{
+var optionsOfFlags = []spelling{
 	{flagPattern("expect at-least-once"), `Expect("at-least-once")`},
-	{flagPattern("identity key"), `Identity("key")`},
+	{flagPattern(`identity (\S*key)`), `Identity("$2")`},
 	{flagPattern("identity"), "Identity"},
 	{flagPattern("records 0"), "ExpectRecords(topic, 0)"},
+	{flagPattern(`records (\S+)=N`), `ExpectRecords("$2", N)`},
 	{flagPattern("records"), "ExpectRecords"},
 	{flagPattern("ordered"), "Ordered"},
 	{flagPattern("brokers"), "Brokers"},
@@ -29,35 +22,17 @@ var optionsOfFlags = []struct {
 	{flagPattern(`kafka-version (\S+)`), `KafkaVersion("$2")`},
 }
 
-func flagPattern(flag string) func() *regexp.Regexp { return text.Regexp(`(^|[ (])--` + flag) }
-
 // SentenceInGo returns a sentence with options in place of flags.
 func SentenceInGo(sentence, api string) string {
-	for _, o := range optionsOfFlags {
-		if strings.Contains(sentence, "--") {
-			sentence = o.flag().ReplaceAllString(sentence, "${1}"+api+"."+o.option)
-		}
-	}
-	return sentence
+	return respell(sentence, optionsOfFlags, api+".")
 }
 
-// InGo returns a copy of a report for a Go test to print. The texts that quote records stay as they are.
+// InGo returns a copy of a report for a Go test to print.
 func InGo(r Report, api string) Report {
-	all := func(sentences []string) (inGo []string) {
-		for _, s := range sentences {
-			inGo = append(inGo, SentenceInGo(s, api))
-		}
-		return inGo
-	}
-	r.Topics, r.Notes, r.Limits = slices.Clone(r.Topics), all(r.Notes), all(r.Limits)
-	for i := range r.Topics {
-		t := &r.Topics[i]
-		t.Findings, t.Doubts, t.Notes, t.Limits = slices.Clone(t.Findings), slices.Clone(t.Doubts), all(t.Notes), all(t.Limits)
+	r = reword(r, func(s string) string { return SentenceInGo(s, api) })
+	for _, t := range r.Topics {
 		for n, f := range t.Findings {
-			t.Findings[n].Advice = SentenceInGo(cmp.Or(f.AdviceInGo, f.Advice), api)
-		}
-		for n, d := range t.Doubts {
-			t.Doubts[n].DecidedBy = SentenceInGo(d.DecidedBy, api)
+			t.Findings[n].Advice = cmp.Or(SentenceInGo(f.AdviceInGo, api), f.Advice)
 		}
 	}
 	return r

@@ -37,10 +37,10 @@ func TestInGo(t *testing.T) {
 	report := Report{Notes: []string{MissingTopicNote("old--records")}, Topics: []Topic{{
 		Name: "orders", State: AtLeastOnce, Counts: Counts{Records: 2, Batches: 2},
 		Findings: []Finding{{Kind: Duplicated, Text: `value "ls --ordered"`, Advice: IdempotenceAdvice("", "shop", true), AdviceInGo: idempotenceAdviceInGo("", "shop", true)}},
-		Doubts:   []Doubt{{Kind: DoubtAborted, DecidedBy: "--records"}},
+		Doubts:   []Doubt{{Kind: DoubtAborted, DecidedBy: byRecords("orders")}},
 	}}}
 	before, got := report.String(), InGo(report, "kafkatest").String()
-	for _, want := range []string{`kafkatest.Topic("old--records", 1)`, `value "ls --ordered"`, `kafkatest.Expect("at-least-once")`, "(decided by kafkatest.ExpectRecords)"} {
+	for _, want := range []string{`kafkatest.Topic("old--records", 1)`, `value "ls --ordered"`, `kafkatest.Expect("at-least-once")`, `decided by kafkatest.ExpectRecords("orders", N)`} {
 		if !strings.Contains(got, want) {
 			t.Errorf("want %s in:\n%s", want, got)
 		}

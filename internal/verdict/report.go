@@ -148,6 +148,8 @@ type Topic struct {
 	Doubts   []Doubt   `json:"doubts"`           // what would make "exactly once" untrue
 	Notes    []string  `json:"notes,omitempty"`  // what is worth knowing and fails nothing
 	Limits   []string  `json:"limits,omitempty"` // what could not be judged
+	// DecidedBy says what would prove or refute probable duplicates. It is empty unless they leave the topic undecided.
+	DecidedBy string `json:"decided_by,omitempty"`
 
 	severalPartitions bool   // the topic has several partitions
 	read              bool   // by a consumer group

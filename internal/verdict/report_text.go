@@ -49,10 +49,14 @@ func choose[N int | int32 | uint64](n N, one, many string) string {
 const NothingProduced = "no batch was produced\n"
 
 // String is the verdict on each topic, and what it does not cover.
-func (r Report) String() string {
+func (r Report) String() string { return Text(r, r.State.Result()) }
+
+// Text is Report.String for a run with a result of its own. An undecided run calls no topic exactly once, because a doubt about
+// one topic may be damage in another.
+func Text(r Report, result Result) string {
 	var b strings.Builder
 	for i := range r.Topics {
-		b.WriteString(r.Topics[i].String())
+		b.WriteString(r.Topics[i].text(result))
 	}
 	if len(r.Ignored) > 0 {
 		fmt.Fprintf(&b, "not judged: %s\n", strings.Join(r.Ignored, ", "))
@@ -80,22 +84,23 @@ func (r Report) String() string {
 
 // String is one line for a topic without findings. Otherwise each finding has a line,
 // and its cause and what to do follow below.
-func (t Topic) String() string {
+func (t Topic) String() string { return t.text(t.State.Result()) }
+
+func (t *Topic) text(ofRun Result) string {
 	var b strings.Builder
 	name := text.Printable(t.Name)
 	if t.Deleted {
 		name += " (deleted)"
 	}
-	headline, hasDoubts := t.headline()
-	fmt.Fprintf(&b, "%s %s\n", name, headline)
+	fmt.Fprintf(&b, "%s %s\n", name, t.headline(ofRun))
 	for _, kind := range Kinds {
 		t.write(&b, kind)
 	}
+	if t.DecidedBy != "" {
+		fmt.Fprintf(&b, "    decided by %s\n", t.DecidedBy)
+	}
 	for _, d := range t.Doubts {
-		fmt.Fprintf(&b, "  doubt  %s\n", d.Text)
-		if len(t.Doubts) > 1 || !hasDoubts {
-			fmt.Fprintf(&b, "    decided by %s\n", d.DecidedBy)
-		}
+		fmt.Fprintf(&b, "  doubt  %s\n    decided by %s\n", d.Text, d.DecidedBy)
 	}
 	for _, n := range t.Notes {
 		fmt.Fprintf(&b, "  note  %s\n", n)
@@ -110,33 +115,47 @@ func (t Topic) String() string {
 }
 
 // headline is the state of the topic. It never claims a state without the doubts about it.
-func (t *Topic) headline() (line string, hasDoubts bool) {
+func (t *Topic) headline(ofRun Result) string {
 	promise, doubts := "exactly once", unless(t.Doubts)
 	if t.State == AtLeastOnce || t.State == NotExactlyOnce && t.promise == PromiseAtLeastOnce {
 		promise = "at least once"
 	}
+	claim := "is " + promise + doubts
+	if ofRun == ResultUndecided && t.State == ExactlyOnce {
+		claim = "has no finding"
+	}
 	switch {
 	case t.State == NotExactlyOnce && t.strict && !t.failed():
-		return fmt.Sprintf("fails the strict check (seed %d): it is %s%s", t.Seed, promise, doubts), true
+		return fmt.Sprintf("fails the strict check (seed %d): it is %s%s", t.Seed, promise, doubts)
 	case t.State == NotExactlyOnce:
-		return fmt.Sprintf("is not %s (seed %d)", promise, t.Seed), false
-	case t.State == Undecided && t.Counts.Batches == 0:
-		return fmt.Sprintf("is %s (seed %d): it was only read", ResultUndecided.Word(), t.Seed), false
+		return fmt.Sprintf("is not %s (seed %d)", promise, t.Seed)
 	case t.State == Undecided:
-		return fmt.Sprintf("is %s (seed %d): %s", ResultUndecided.Word(), t.Seed, t.Counts.summary()), false
+		return t.undecidedHeadline(ofRun)
 	case t.State == Pending && t.Pending == 0:
-		return "is pending: not everything could be judged", false
+		return "is pending: not everything could be judged"
 	case t.State == Pending:
-		return "is pending: a client may still send " + text.Plural(t.Pending, "record", "records"), false
+		return "is pending: a client may still send " + text.Plural(t.Pending, "record", "records")
 	case t.finished: // it has records, although the counts may show none
 	case t.Counts.Batches == 0 && t.read:
-		return "is " + promise + doubts + ": it was only read", true
+		return claim + ": it was only read"
 	case t.Counts.Batches == 0:
-		return "has no records", false
+		return "has no records"
 	case t.Counts.Records == t.Counts.Aborted:
-		return "has no committed records: " + t.Counts.summary(), false
+		return "has no committed records: " + t.Counts.summary()
 	}
-	return "is " + promise + doubts + ": " + t.Counts.summary(), true
+	return claim + ": " + t.Counts.summary()
+}
+
+// undecidedHeadline has the word UNDECIDED only if that is the result of the run, too.
+func (t *Topic) undecidedHeadline(ofRun Result) string {
+	state, counts := "in doubt", t.Counts.summary()
+	if ofRun == ResultUndecided {
+		state = ofRun.Word()
+	}
+	if t.Counts.Batches == 0 && t.read {
+		counts = "it was only read"
+	}
+	return fmt.Sprintf("is %s (seed %d): %s", state, t.Seed, counts)
 }
 
 // write writes the first findings of a kind. If findings in a row have the same cause or advice, it writes that once,

@@ -190,6 +190,9 @@ func newTopic(run *Run, o *Observed, found *check.Topic, groups []*check.Group, 
 	}
 	t.describeScan(run.Log.Scans[o.Topic])
 	t.summarize()
+	if t.isSuspected() {
+		t.DecidedBy = c.decidedBy(DoubtEqual)
+	}
 	return t
 }
 

@@ -18,6 +18,14 @@ const (
 // Word is the result as a text for people has it, such as UNDECIDED.
 func (r Result) Word() string { return strings.ToUpper(string(r)) }
 
+// Worse returns the result of a run that has two.
+func Worse(a, b Result) Result {
+	if a == ResultFailed || b == ResultPassed {
+		return a
+	}
+	return b
+}
+
 // Result judges a single run, or one topic of it, by its state. NewReport has weighed the findings and the doubts for that state.
 func (s State) Result() Result {
 	switch {
@@ -44,7 +52,7 @@ func (t *Topic) summarize() {
 		t.State = Pending
 	case t.strict && len(t.Doubts) > 0:
 		t.State = NotExactlyOnce
-	case t.isSuspected(), slices.ContainsFunc(t.Doubts, func(d Doubt) bool { return !d.Excused }):
+	case t.isDoubted():
 		t.State = Undecided
 	case len(t.Totals) > 0:
 		t.State = AtLeastOnce
@@ -67,12 +75,25 @@ func (t *Topic) failed() bool {
 	return false
 }
 
+// isDoubted reports whether the topic may have damage that the run does not prove.
+func (t *Topic) isDoubted() bool {
+	return t.isSuspected() || slices.ContainsFunc(t.Doubts, func(d Doubt) bool { return !d.Excused })
+}
+
 // isSuspected reports whether the topic has probable duplicates that break its promise, and no expected number that would prove them.
 func (t *Topic) isSuspected() bool {
 	if t.Expected != nil || t.strict {
 		return false
 	}
 	return t.Totals[ProbablyDuplicated] > 0 && !t.promise.Allows(ProbablyDuplicated)
+}
+
+// HasUnnoticedDamage reports whether a topic has a proved finding that breaks its promise, and of which no client gets an error.
+func HasUnnoticedDamage(t Topic) bool {
+	return slices.ContainsFunc(t.Findings, func(f Finding) bool {
+		isUnnoticed := f.Kind == FalselyAcknowledged || f.Kind == Duplicated || f.Kind == CommittedTwice
+		return isUnnoticed && !f.Guess && !t.promise.Allows(f.Kind)
+	})
 }
 
 // MarkIncomplete makes the report pending, unless there are findings: not everything was judged.

@@ -24,7 +24,7 @@ func (s *Server) routes() []route {
 	return []route{
 		{"GET", "/", nil, asset("index.html")},
 		{"GET", "/page/{file}", nil, pageFile},
-		{"GET", "/verdict", []string{"topic", "wait", "final", "test", "expect", "ignore", "ordered", "strict", "records", "findings"}, s.verdict},
+		{"GET", "/verdict", []string{"topic", "wait", "final", "test", "expect", "ignore", "ordered", "strict", "language", "records", "findings"}, s.verdict},
 		{"GET", "/events", []string{"since", "follow", "limit", "topic", "client", "faults-only"}, s.events},
 		{"GET", "/faults", nil, s.listFaults},
 		{"POST", "/faults", nil, s.addFault},

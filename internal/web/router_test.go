@@ -27,7 +27,7 @@ func TestRouterErrors(t *testing.T) {
 		{"GET", "/reset", 405, "POST", Error{Message: "/reset does not support GET", Want: "POST"}},
 		{"OPTIONS", "/verdict", 405, "GET, HEAD", Error{Message: "/verdict does not support OPTIONS", Want: "GET, HEAD"}},
 		{"GET", "/healthz?verbose=1", 400, "", Error{Message: `unknown parameter "verbose"`, Want: "no parameters"}},
-		{"GET", "/verdict?topics=a", 400, "", Error{Message: `unknown parameter "topics"`, Want: "topic, wait, final, test, expect, ignore, ordered, strict, records, findings", Suggestion: "topic"}},
+		{"GET", "/verdict?topics=a", 400, "", Error{Message: `unknown parameter "topics"`, Want: "topic, wait, final, test, expect, ignore, ordered, strict, language, records, findings", Suggestion: "topic"}},
 	} {
 		t.Run(c.method+c.path, func(t *testing.T) {
 			w := h.do(httpCall{method: c.method, path: c.path})

@@ -30,16 +30,16 @@ const (
 // testVerdict returns the final verdict on one test of a suite.
 func (s *Server) testVerdict(r verdict.Report, strict bool) Verdict {
 	unfired := s.o.Suite.Unfired()
-	v := finalVerdict(r, unfired)
+	c := concludeFinal(r, unfired)
 	if !lacksRecords(&r) || len(unfired) > 0 {
-		return v
+		return NewVerdict(r, c)
 	}
 	if strict || !s.o.Suite.MayWriteNothing() {
-		v.Text += expectNoRecords + "\n"
-		return v
+		c.Fail(expectNoRecords)
+		return NewVerdict(r, c)
 	}
-	v = NewVerdict(r, nil)
-	v.OK, v.Warnings = true, []string{nothingChecked}
+	v := NewVerdict(r, Conclusion{Result: verdict.ResultPassed})
+	v.Warnings = []string{nothingChecked}
 	if !s.o.Suite.HasRequests() {
 		v.Warnings = []string{nothingSent}
 	}

@@ -20,41 +20,74 @@ import (
 // fired, and that nothing was produced.
 type Verdict struct {
 	verdict.Report
-	OK      bool   `json:"ok"`
-	Unfired []Rule `json:"unfired"`
-	Text    string `json:"text"` // all of it, for people
+	Result  verdict.Result `json:"result"`
+	OK      bool           `json:"ok"` // the result is passed
+	Unfired []Rule         `json:"unfired"`
+	Text    string         `json:"text"` // all of it, for people
 
 	Warnings []string `json:"warnings,omitempty"` // about a test that has passed
 }
 
-// NewVerdict returns the verdict with the rules that never fired.
-func NewVerdict(r verdict.Report, unfired []fault.Status) Verdict {
-	v := Verdict{Report: r, OK: r.State.Passed() && len(unfired) == 0, Unfired: []Rule{}, Text: r.String()}
-	for _, st := range unfired {
+// A Conclusion is what a run comes to, by its report and by all else that is known of it.
+type Conclusion struct {
+	Result  verdict.Result
+	Unfired []fault.Status // the rules that had to fire
+	Details string         // lines that follow the report
+	Why     string         // a clause that follows the result, or ""
+}
+
+// Conclude returns the conclusion from a report and the rules that never fired.
+func Conclude(r verdict.Report, unfired []fault.Status) Conclusion {
+	c := Conclusion{Result: r.State.Result(), Unfired: unfired}
+	if len(unfired) > 0 {
+		c.Result = verdict.ResultFailed
+	}
+	return c
+}
+
+// Fail makes the run fail, with a line that says why.
+func (c *Conclusion) Fail(line string) {
+	c.Result, c.Details, c.Why = verdict.ResultFailed, c.Details+line+"\n", ""
+}
+
+// NewVerdict returns the verdict. Its text ends with the result.
+func NewVerdict(r verdict.Report, c Conclusion) Verdict {
+	v := Verdict{Report: r, Result: c.Result, OK: c.Result == verdict.ResultPassed, Unfired: []Rule{}, Text: verdict.Text(r, c.Result)}
+	for _, st := range c.Unfired {
 		v.Unfired = append(v.Unfired, ruleOf(st))
 		v.Text += st.Report() + "\n"
 	}
+	v.Text += c.Details + c.Result.Word()
+	if c.Why != "" {
+		v.Text += ": " + c.Why
+	}
+	v.Text += "\n"
 	return v
 }
 
-// finalVerdict returns the verdict after all clients have ended. It is not OK if nothing is stored,
+// concludeSoFar returns the conclusion while clients may run.
+func concludeSoFar(r verdict.Report) Conclusion {
+	c := Conclude(r, nil)
+	if slices.ContainsFunc(r.Topics, func(t verdict.Topic) bool { return t.Pending > 0 }) && r.State == verdict.Pending {
+		c.Why = "ask again with --wait 70s, or with --final if all clients have ended"
+	}
+	return c
+}
+
+// concludeFinal returns the conclusion after all clients have ended. The run fails if nothing is stored,
 // unless the number of records was expected.
-func finalVerdict(r verdict.Report, unfired []fault.Status) Verdict {
-	v := NewVerdict(r, unfired)
-	if verdict.OnlyConsumed(&r) {
-		return v
+func concludeFinal(r verdict.Report, unfired []fault.Status) Conclusion {
+	c := Conclude(r, unfired)
+	switch {
+	case verdict.OnlyConsumed(&r):
+	case len(r.Topics) == 0 && len(r.Ignored) > 0:
+		c.Fail(verdict.AllIgnored)
+	case lacksRecords(&r):
+		c.Fail("do the clients use this broker?")
+	case c.Result == verdict.ResultPassed && !r.Stored():
+		c.Fail(verdict.NothingStored)
 	}
-	if len(r.Topics) == 0 && len(r.Ignored) > 0 {
-		v.OK = false
-		v.Text += verdict.AllIgnored + "\n"
-	} else if lacksRecords(&r) {
-		v.OK = false
-		v.Text += "do the clients use this broker?\n"
-	} else if v.OK && !r.Stored() {
-		v.OK = false
-		v.Text += verdict.NothingStored + "\n"
-	}
-	return v
+	return c
 }
 
 // lacksRecords reports whether no record was produced or consumed, and no number of records was expected.
@@ -84,16 +117,26 @@ func (s *Server) verdict(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
+	language := r.URL.Query().Get("language")
+	if language != "" && !slices.Contains(verdict.Languages(), language) {
+		return badRequest(fmt.Sprintf("invalid language %q", language), "one of "+shortList(verdict.Languages()), "")
+	}
 	extendDeadline(w, q.Wait)
 	report, err := s.computeVerdict(r.Context(), q)
 	if err != nil {
 		return err
 	}
-	v := NewVerdict(report, nil)
-	if q.Final && isTest && s.o.Suite != nil {
+	if language != "" {
+		report = verdict.InLanguage(report, language)
+	}
+	var v Verdict
+	switch {
+	case !q.Final:
+		v = NewVerdict(report, concludeSoFar(report))
+	case isTest && s.o.Suite != nil:
 		v = s.testVerdict(report, q.Strict)
-	} else if q.Final {
-		v = finalVerdict(report, s.o.Faults.Unfired())
+	default:
+		v = NewVerdict(report, concludeFinal(report, s.o.Faults.Unfired()))
 	}
 	for i := range v.Topics {
 		all := &v.Topics[i].Findings

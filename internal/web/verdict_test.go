@@ -118,7 +118,7 @@ func TestVerdictText(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	unfired := "fault \"drop before fetch\" never fired\n  saw no fetch request, nor any other\n"
+	unfired := "fault \"drop before fetch\" never fired\n  saw no fetch request, nor any other\nFAILED\n"
 	h.addRule("drop before fetch")
 	if got := decode[Verdict](t, h.get("/verdict?final=true")).Text; got != want.String()+unfired {
 		t.Errorf("got field text\n%s, want\n%s", got, want.String()+unfired)

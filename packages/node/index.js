@@ -101,7 +101,7 @@ class Fencepost {
   async check({ wait = '5s' } = {}) {
     if (!this.#process) return // the sweep judges the run
     const limited = limit(this, wait)
-    const verdict = await this.request('GET', `/verdict?wait=${limited}&final=true&test=true`)
+    const verdict = await this.request('GET', `/verdict?wait=${limited}&final=true&test=true&language=node`)
     if (!verdict.ok) {
       this.checkFailed = true
       throw new Error(verdict.text + hint(this, wait, limited))

@@ -151,32 +151,3 @@ func brokeIn(c *result.CellResult) string {
 const maxLine = 200
 
 func shorten(line string) string { return text.CutMiddle(line, maxLine) }
-
-// SingleText returns what a single run adds to the report of the verdict.
-func SingleText(r *result.SingleResult) string {
-	var s strings.Builder
-	if r.Restarts > 0 {
-		fmt.Fprintf(&s, "the program was started again %s\n", text.Plural(r.Restarts, "time"))
-	}
-	switch {
-	case r.Whole && r.Compared:
-		s.WriteString("the outputs are as without faults\n")
-	case r.Whole:
-		fmt.Fprintf(&s, "each input record has its output (%d)\n", r.Input)
-	case r.Compared:
-		s.WriteString("the outputs are not as without faults\n")
-	}
-	for _, p := range r.Problems {
-		fmt.Fprintf(&s, "  %s  %s\n", p.Outcome, p.Text)
-		if p.Because != "" {
-			fmt.Fprintf(&s, "    %s\n", p.Because)
-		}
-		if p.Breaks && p.Advice != "" {
-			fmt.Fprintf(&s, "    to do: %s\n", p.Advice)
-		}
-	}
-	if r.Note != "" {
-		s.WriteString(r.Note + "\n")
-	}
-	return text.PrintableLines(s.String())
-}

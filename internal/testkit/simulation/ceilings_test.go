@@ -1,6 +1,10 @@
 package simulation
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/fencepostmq/fencepost/internal/verdict"
+)
 
 // The exceptions are the ways in which a verdict may differ from the truth.
 const (
@@ -42,6 +46,38 @@ func ceiling(problem string, histories int) int {
 		return limit * histories / fullRun
 	}
 	return min(limit, 1+2*limit*histories/fullRun)
+}
+
+// The kinds of runs that a tally counts.
+const (
+	correctRun = "correct run"
+	damagedRun = "damaged run"
+)
+
+func runsThat(run string, r verdict.Result) string { return run + " " + r.Word() }
+
+// rateCeilings has the highest share of the runs of a kind, in percent, that may have a wrong result.
+var rateCeilings = []struct {
+	run     string
+	result  verdict.Result
+	percent float64
+}{
+	{damagedRun, verdict.ResultPassed, 1},
+	{correctRun, verdict.ResultFailed, 100},
+}
+
+// checkRates checks rateCeilings. A short run may have twice the rate and one run more, as in ceiling.
+func (s *tally) checkRates(t *testing.T, histories int) {
+	t.Helper()
+	for _, c := range rateCeilings {
+		limit := c.percent / 100 * float64(s.counts[c.run])
+		if histories < fullRun {
+			limit = 2*limit + 1
+		}
+		if n := s.counts[runsThat(c.run, c.result)]; float64(n) > limit {
+			t.Errorf("%s: %d of %d, want at most %.0f", runsThat(c.run, c.result), n, s.counts[c.run], limit)
+		}
+	}
 }
 
 func TestCeiling(t *testing.T) {

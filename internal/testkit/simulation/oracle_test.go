@@ -130,6 +130,9 @@ func (t *truth) isFounded(f *verdict.Finding) bool {
 
 func saysProbably(f *verdict.Finding) bool { return f.Guess || f.Kind == verdict.ProbablyDuplicated }
 
+// states has the worst last.
+var states = []verdict.State{verdict.ExactlyOnce, verdict.Undecided, verdict.Pending, verdict.NotExactlyOnce}
+
 // joined returns the verdicts on all topics that exist, or on the deleted one, as one. A consumer's
 // output is wrong if its input is.
 func joined(r verdict.Report, deleted bool) verdict.Topic {
@@ -139,7 +142,7 @@ func joined(r verdict.Report, deleted bool) verdict.Topic {
 			continue
 		}
 		all.Findings, all.Doubts = append(all.Findings, t.Findings...), append(all.Doubts, t.Doubts...)
-		if t.State != verdict.ExactlyOnce && all.State != verdict.NotExactlyOnce {
+		if slices.Index(states, t.State) > slices.Index(states, all.State) {
 			all.State = t.State
 		}
 	}
@@ -172,7 +175,7 @@ func (w *world) judgeFinal(v verdict.Topic) {
 	case v.State == verdict.Pending:
 		w.problem(staysPending, "no program runs any more")
 	case len(v.Doubts) > 0:
-	case v.State == verdict.NotExactlyOnce:
+	case v.State != verdict.ExactlyOnce:
 		w.judgeCompleteness(&v, wrong)
 	case len(wrong) > 0:
 		w.problem(silentPass, "%s is %v", wrong[0].name, w.truth.flaws(wrong[0]))
@@ -185,26 +188,30 @@ func (w *world) judgeFinal(v verdict.Topic) {
 	}
 }
 
-// countVerdict counts how correct and broken runs end.
+// countVerdict counts how correct and damaged runs end.
 func (w *world) countVerdict(isBroken bool, v *verdict.Topic) {
-	run, end := "correct run", "fails"
+	run := correctRun
 	if isBroken {
-		run = "broken run"
+		run = damagedRun
 	}
-	switch {
-	case v.State == verdict.Pending:
-		end = "is pending"
-	case v.State == verdict.ExactlyOnce && len(v.Doubts) > 0:
-		end = "passes with a doubt"
-	case v.State == verdict.ExactlyOnce:
-		end = "passes"
-	}
-	w.result.counts[run+" "+end]++
+	w.result.counts[run]++
+	w.result.counts[runsThat(run, v.State.Result())]++
 }
 
+// judgeState checks that only proof fails a run, and that no run passes with a finding.
 func (w *world) judgeState(v *verdict.Topic) {
-	if (len(v.Findings) > 0) != (v.State == verdict.NotExactlyOnce) {
-		w.problem("wrong state", "%s with %d findings", v.State, len(v.Findings))
+	hasProof := slices.ContainsFunc(v.Findings, func(f verdict.Finding) bool { return f.Kind != verdict.ProbablyDuplicated })
+	isRight := !hasProof
+	switch v.State {
+	case verdict.NotExactlyOnce:
+		isRight = hasProof || len(v.Findings) > 0 && w.plan.counted
+	case verdict.Undecided:
+		isRight = !hasProof && len(v.Findings)+len(v.Doubts) > 0
+	case verdict.ExactlyOnce:
+		isRight = len(v.Findings) == 0
+	}
+	if !isRight {
+		w.problem("wrong state", "%s with %d findings and %d doubts", v.State, len(v.Findings), len(v.Doubts))
 	}
 }
 

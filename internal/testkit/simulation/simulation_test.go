@@ -14,6 +14,7 @@
 // A fifth of the histories have a consumer that may die or reset its position. Many have equal records on purpose. A fifth have an
 // identity, and nearly as many the number of records. A deleted topic has a verdict of its own.
 //
+// The rates of damaged runs that pass, and of correct runs that fail, have ceilings.
 // Each way to differ from the truth has a name and a ceiling. -run TestVerdicts -v -show 'silent pass' prints the counts, and the
 // shrunk histories with that exception.
 //
@@ -93,6 +94,7 @@ func playAll(t *testing.T, histories int, draw func(seed uint64) plan) {
 		return true
 	})
 	t.Log(total.table(histories))
+	total.checkRates(t, histories)
 	for _, name := range slices.Sorted(maps.Keys(total.problems)) {
 		all := total.problems[name]
 		if limit := ceiling(name, histories); len(all) > limit {

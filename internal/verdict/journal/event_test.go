@@ -242,7 +242,7 @@ func TestEventLimits(t *testing.T) {
 	if want := []uint64{1, 2, 6, 7, 21, 22, 23}; !slices.Equal(got, want) {
 		t.Errorf("events %v, want %v", got, want)
 	}
-	if v := s.verdict(); v.State != verdict.ExactlyOnce || len(v.Limits) > 0 {
+	if v := s.verdict(); len(v.Findings)+v.Pending+len(v.Limits) > 0 {
 		t.Errorf("the verdict depends on which events are kept: %s", v)
 	}
 }

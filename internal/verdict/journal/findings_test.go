@@ -45,10 +45,12 @@ func TestFindings(t *testing.T) {
 			p := s.peer("c")
 			p.send(by(1, 0, "o-1=v"))
 			p.send(by(1, 0, "o-1=v").inEpoch(1).at(2000))
-		}, failed + `
+		}, `
+orders is UNDECIDED (seed 0): 2 records in 2 batches, 1 response replaced by an error
   probably duplicated  offsets 0 and 1 hold key "o-1": probably sent again with a new epoch after it got the error INVALID_RECORD
     caused by "error INVALID_RECORD after produce topic=orders"
-    to do: leave retries to the client, and return its error; or send again with an id by which consumers drop duplicates, and use --expect at-least-once; or use a transaction, and abort it before you send again; if the application writes equal records, --identity tells them apart`},
+    to do: leave retries to the client, and return its error; or send again with an id by which consumers drop duplicates, and use --expect at-least-once; or use a transaction, and abort it before you send again; if the application writes equal records, --identity tells them apart
+    decided by --records orders=N with the right number, or --identity orders:key if each record has its own key, or --expect at-least-once if duplicates are harmless`},
 		{"a guess says probably", "delay 200ms after produce topic=orders", func(s *setup) {
 			s.peer("c").send(plain("o-1=v"))
 			s.peer("c").send(plain("o-1=v"))
@@ -65,12 +67,13 @@ func TestFindings(t *testing.T) {
     caused by "error UNKNOWN_SERVER_ERROR after end_txn"
     to do: after a commit without a response, retry the commit itself, or find out whether it succeeded before you repeat the work`},
 		{"aborted after an error", "error INVALID_RECORD after produce topic=orders", func(s *setup) { s.peer("c").abortOutput("tx", "alice", "") }, `
-orders has no committed records: 1 record in 1 batch, 1 record aborted, 1 response replaced by an error
+orders is UNDECIDED (seed 0): 1 record in 1 batch, 1 record aborted, 1 response replaced by an error
   doubt  1 record was aborted after an error, and no equal ones were committed later (key "alice")
-    decided by --records`},
+    decided by --records orders=N with the right number`},
 		{"a late success", "delay 200ms after produce topic=orders", func(s *setup) { s.peer("c").send(plain("o-1=v")) }, `
-orders is exactly once unless the client gave up before a late response (decided by the program's own result): 1 record in 1 batch
-  doubt  1 record is stored, but the client may have given up before it learned that (key "o-1")`},
+orders is exactly once unless the client gave up before a late response: 1 record in 1 batch
+  doubt  1 record is stored, but the client may have given up before it learned that (key "o-1")
+    decided by the program's own result`},
 		{"wrong count", "disconnect before produce topic=orders", func(s *setup) {
 			s.journal.Expect("orders", 2)
 			s.peer("c").send(plain("o-1=v"))

@@ -95,15 +95,18 @@ orders is exactly once: 1 record in 1 batch
 group "billing" consumed 1 record of a: 0 read again, 0 skipped, lag 9
 note: topic audit was declared, and stayed empty`},
 		{"a restart writes its output again", "", verdict.Query{}, func(s *setup, _ *peer) { restart(s, "o-1=v", "o-1=v") }, `
-a is exactly once unless input was processed twice (decided by --identity or --records for its output): it was only read
+a has no finding: it was only read
   doubt  10 records were sent to group "billing" twice, and may have been processed twice
-orders is not exactly once (seed 0)
+    decided by --records orders=N with the right number, or --identity orders:key if each record has its own key, or --expect at-least-once if duplicates are harmless
+orders is UNDECIDED (seed 0): 3 records in 3 batches
   probably duplicated  offsets 1 and 2 hold key "o-1": probably written again after a consumer group read its input again
     to do: commit the offsets in one transaction with the output, or make the output safe to repeat; if the application writes equal records, --identity tells them apart
+    decided by --records orders=N with the right number, or --identity orders:key if each record has its own key, or --expect at-least-once if duplicates are harmless
 group "billing" consumed 10 records of a: 10 read again after a restart or a rebalance, 0 skipped, lag 0`},
 		{"a doubt fails a strict verdict", "", verdict.Query{Strict: true, Topics: []string{"a"}}, func(s *setup, _ *peer) { restart(s, "o-1=v", "o-1=w") }, `
-a fails the strict check (seed 0): it is exactly once unless input was processed twice (decided by --identity or --records for its output)
+a fails the strict check (seed 0): it is exactly once unless input was processed twice
   doubt  10 records were sent to group "billing" twice, and may have been processed twice
+    decided by --records orders=N with the right number, or --identity orders:key if each record has its own key, or --expect at-least-once if duplicates are harmless
 group "billing" consumed 10 records of a: 10 read again after a restart or a rebalance, 0 skipped, lag 0`},
 		{"at least once has no doubt about duplicates", "", verdict.Query{Strict: true, Expect: verdict.PromiseAtLeastOnce},
 			func(s *setup, _ *peer) { restart(s, "o-1=v", "o-1=w") }, `
@@ -142,8 +145,9 @@ group "billing" consumed 1 record of a: 0 read again, 9 skipped, lag 0`},
 			p.fetchInput(1)
 			p.commitInput("billing", 10)
 		}, `
-a is exactly once unless a consumer group skipped input by mistake (decided by --records for its output): it was only read
+a is UNDECIDED (seed 0): it was only read
   doubt  9 records were never sent to group "billing", which went past them, unless they were counted for another group with the same client id
+    decided by --records orders=N with the right number
 group "audit" consumed 10 records of a: 0 read again, 0 skipped, lag 10
 group "billing" consumed 1 record of a: 0 read again, 9 skipped, lag 0`},
 		{"a reset after another group with the client id has ended", "error OFFSET_OUT_OF_RANGE before fetch nth=3", verdict.Query{Topics: []string{"a"}}, func(s *setup, p *peer) {
@@ -177,8 +181,9 @@ group "billing" consumed 10 records of a: 0 read again, 0 skipped, lag 10`},
 			p.fetchInput(10)
 			p.commitInput("billing", 10)
 		}, `
-a is exactly once unless a consumer group skipped input by mistake (decided by --records for its output): it was only read
+a is UNDECIDED (seed 0): it was only read
   doubt  10 records were never sent to group "billing", which went past them: after a seek, or after retention had removed them
+    decided by --records orders=N with the right number
 group "billing" consumed 0 records of a: 0 read again, 10 skipped, lag 0`},
 		{"a consumer that asks for no offset counts from its first commit", "", verdict.Query{}, func(_ *setup, p *peer) {
 			p.fetch("a", 5, 1)
@@ -197,8 +202,9 @@ group "billing" consumed 4 records of a: 0 read again, 0 skipped, lag 0`},
 			p.fetchInput(6)
 			commit(10)
 		}, `
-a is exactly once unless a consumer group skipped input by mistake (decided by --records for its output): it was only read
+a is exactly once unless a consumer group skipped input by mistake: it was only read
   doubt  6 records were never sent to group "billing", which went past them: after a seek, or after retention had removed them
+    decided by --records orders=N with the right number
 group "billing" consumed 4 records of a: 0 read again, 6 skipped, lag 0`},
 		{"a member begins at its first commit", "", verdict.Query{Strict: true}, func(_ *setup, p *peer) {
 			commit := p.member("billing")

@@ -115,7 +115,7 @@ func TestUnreadBatchOfTransaction(t *testing.T) {
 	req.Mode = wire.Unread
 	s.journal.Handle(t.Context(), req)
 	p.handle(initialize)
-	if v := s.verdict(); v.State != verdict.ExactlyOnce {
+	if v := s.verdict(); v.State != verdict.Undecided || len(v.Findings) > 0 {
 		t.Errorf("the client aborted the transaction, and the verdict is:\n%s", v.String())
 	}
 }
@@ -151,7 +151,7 @@ func TestDoubtOnRestartedProgram(t *testing.T) {
 		doubted := slices.ContainsFunc(v.Doubts, func(d verdict.Doubt) bool {
 			return d.Kind == verdict.DoubtEqual && strings.Contains(d.Text, `key "o-0"`)
 		})
-		if v.State != verdict.ExactlyOnce || !doubted {
+		if hasFault := rules != nil; v.State != map[bool]verdict.State{false: verdict.ExactlyOnce, true: verdict.Undecided}[hasFault] || !doubted {
 			t.Errorf("rules %q: %s", rules, v)
 		}
 	}

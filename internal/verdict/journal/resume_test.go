@@ -87,10 +87,11 @@ func TestResume(t *testing.T) {
 		s := restarted(t, Options{}, func(p *peer) { p.send(plain("a", "b")) })
 		s.peer("c").send(plain("b", "c"))
 		s.wantReport(verdict.Query{}, `
-orders is exactly once unless a record from before the restart was written again (decided by the records, which fencepost records prints): 2 records in 1 batch
+orders is UNDECIDED (seed 0): 2 records in 1 batch
   doubt  1 record equals one from before the broker's restart: on purpose, or written twice? (value "b")
+    decided by --expect at-least-once if duplicates are harmless
 `+sinceStart)
-		if r, _ := s.journal.Verdict(t.Context(), verdict.Query{Final: true, Strict: true}); r.State == verdict.ExactlyOnce {
+		if r, _ := s.journal.Verdict(t.Context(), verdict.Query{Final: true, Strict: true}); r.State != verdict.NotExactlyOnce {
 			t.Errorf("the strict verdict is:\n%s", r)
 		}
 		s.journal.Reset()

@@ -7,16 +7,19 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
+	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/fencepostmq/fencepost/internal/wire"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
+
+const undecided = "orders is UNDECIDED"
 
 // A program filters its input, and does not read it again after a failed commit. Only the keys of the next transaction show whether it
 // kept that input in memory or skipped it.
 func TestVerdictFilteredInput(t *testing.T) {
 	for _, tt := range []struct{ name, failed, next, want string }{
-		{"same keys with other values", "o-10 o-11", "o-10 o-11 o-20", "orders is exactly once"},
-		{"no keys", "- -", "- - -", "orders is exactly once"},
+		{"same keys with other values", "o-10 o-11", "o-10 o-11 o-20", undecided},
+		{"no keys", "- -", "- - -", undecided},
 		{"other keys", "o-10 o-11", "o-15 o-18 o-20", `never committed  2 records, key "o-10" to key "o-11"`},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
@@ -70,10 +73,10 @@ func TestVerdictFirstTransactionFails(t *testing.T) {
 	}{
 		{"skipped, nothing is stored", before, "o-1 o-2", `never committed  key "o-0"`, 3},
 		{"skipped, a record is stored", after, "o-1 o-2", `never committed  key "o-0"`, 3},
-		{"kept and filtered, nothing is stored", before, "o-0 o-2", "orders is exactly once", 3},
-		{"kept and filtered, a record is stored", after, "o-0 o-2", "orders is exactly once", 3},
+		{"kept and filtered, nothing is stored", before, "o-0 o-2", undecided, 3},
+		{"kept and filtered, a record is stored", after, "o-0 o-2", undecided, 3},
 		{"skipped, two records for each input", after, "o-1 p-1 o-2 p-2", `never committed  key "o-0"`, 3},
-		{"read again and filtered, with new keys", before, "a b", "orders is exactly once", 0},
+		{"read again and filtered, with new keys", before, "a b", undecided, 0},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			s := newSetup(t, Options{}, tt.rule)
@@ -95,7 +98,7 @@ func TestVerdictOtherPartitionCommitsFirst(t *testing.T) {
 		name, last, want string
 		fetch            int64
 	}{
-		{"read again, with a new key", "x", "orders is exactly once", 0},
+		{"read again, with a new key", "x", undecided, 0},
 		{"kept", "o-0", "orders is exactly once", 3},
 		{"skipped", "o-1", `never committed  key "o-0"`, 3},
 	} {
@@ -118,7 +121,6 @@ func TestVerdictOtherPartitionCommitsFirst(t *testing.T) {
 
 // The second transaction fails before it sends offsets. The third one has the same key: the program kept the input, or the key repeats.
 func TestVerdictKeptInput(t *testing.T) {
-	const want = "orders is exactly once unless aborted records were needed"
 	for _, first := range []string{"o-0", "o-1"} {
 		t.Run("after key "+first, func(t *testing.T) {
 			s := newSetup(t, Options{}, "error INVALID_RECORD before produce nth=2")
@@ -126,8 +128,8 @@ func TestVerdictKeptInput(t *testing.T) {
 			p.handle(p.writeOutput("tx", first, "first", 1))
 			p.abortOutput("tx", "o-1", "second")
 			p.handle(p.writeOutput("tx", "o-1", "third", 5))
-			if v := s.verdict(); !strings.Contains(v.String(), want) {
-				t.Errorf("want %q: %s", want, v)
+			if v := s.verdict(); !strings.Contains(v.String(), undecided) || v.Doubts[0].Kind != verdict.DoubtAborted {
+				t.Errorf("want a doubt about aborted records: %s", v)
 			}
 		})
 	}

@@ -60,7 +60,8 @@ paths:
           schema: {type: string, enum: [exactly-once, at-least-once]}
         - {name: ignore, in: query, description: "Do not judge the topics that match this pattern, such as *-changelog. May be repeated.", schema: {type: string}}
         - {name: ordered, in: query, description: Report a changed order of records as a finding instead of a note., schema: {type: boolean, default: false}}
-        - {name: strict, in: query, description: A topic with a doubt is not_exactly_once., schema: {type: boolean, default: false}}
+        - {name: strict, in: query, description: "A topic is not_exactly_once if it would be undecided, or has an excused doubt.", schema: {type: boolean, default: false}}
+        - {name: language, in: query, description: The advice names the options of a test in this language in place of flags., schema: {type: string, enum: [java, node, python]}}
         - {name: records, in: query, description: "The expected number of records of a topic, as TOPIC=N. May be repeated.", schema: {type: string}}
         - {name: findings, in: query, description: The maximum number of findings of each topic. The text is not affected., schema: {type: integer, minimum: 0, default: 1000}}
       responses:
@@ -79,6 +80,8 @@ paths:
                         duplicated  offsets 1 and 2 hold key "o-1": sent again without idempotence after its response was lost
                           caused by "disconnect after produce nth=2"
                           to do: turn on idempotence (enable.idempotence=true)
+                      FAILED
+                    result: failed
                     seed: 42
                     state: not_exactly_once
                     topics:
@@ -107,8 +110,10 @@ paths:
                     ok: false
                     unfired: []
                     text: |
-                      orders is pending: a client may still send 1 record again
+                      orders is pending: a client may still send 1 record
+                      UNDECIDED: ask again with --wait 70s, or with --final if all clients have ended
                     seed: 42
+                    result: undecided
                     state: pending
                     topics:
                       - topic: orders
@@ -699,7 +704,7 @@ components:
       content: {application/json: {schema: {$ref: "#/components/schemas/Error"}, examples: {large: {value: {error: the body is larger than 1048576 bytes}}}}}
     Bad:
       description: A parameter is unknown, or its value is wrong.
-      content: {application/json: {schema: {$ref: "#/components/schemas/Error"}, examples: {parameter: {value: {error: unknown parameter "topics", want: "topic, wait, final, expect, ignore, ordered, strict, records, findings", suggestion: topic}}}}}
+      content: {application/json: {schema: {$ref: "#/components/schemas/Error"}, examples: {parameter: {value: {error: unknown parameter "topics", want: "topic, wait, final, expect, ignore, ordered, strict, language, records, findings", suggestion: topic}}}}}
     Cluster:
       description: The brokers and the leaders of all partitions.
       content:
@@ -797,7 +802,7 @@ components:
         faults: {type: array, items: {type: string}}
         expect: {type: string}
         ignore: {type: [string, array], items: {type: string}, description: Patterns of topics that are not judged.}
-        strict: {type: boolean, description: A doubt fails the verdict.}
+        strict: {type: boolean, description: "Every doubt fails the verdict, and so does a probable duplicate."}
         identity: {type: [string, array], items: {type: string}, description: "key, value, header=NAME or field=PATH. After TOPIC: it applies to one topic."}
         broker-config: {type: [string, array], items: {type: string}, description: "NAME=VALUE. The broker has to have been started with it."}
         group-config: {type: [string, array], items: {type: string}, description: "NAME=VALUE for all groups. After GROUP: it applies to one."}
@@ -940,13 +945,15 @@ components:
         base_offset: {type: integer}
     Verdict:
       type: object
-      required: [seed, state, topics, ok, unfired, text]
+      required: [seed, state, topics, result, ok, unfired, text]
       properties:
-        ok:
-          type: boolean
+        result:
+          type: string
           description: |
-            Whether the state is exactly_once or at_least_once. With final=true also whether every fault rule fired, and whether anything
-            was produced, unless the number of records was expected.
+            failed if the state is not_exactly_once, undecided if it is undecided or pending, otherwise passed. With final=true it is also
+            failed if a fault rule never fired, or if nothing was produced and no number of records was expected.
+          enum: [passed, undecided, failed]
+        ok: {type: boolean, description: Whether the result is passed.}
         warnings: {type: array, description: "With test=true, the warnings about a test that has passed.", items: {type: string}}
         unfired: {type: array, description: "With final=true, the fault rules that never fired, without observers.", items: {$ref: "#/components/schemas/Rule"}}
         text: {type: string, description: "All of this as the command prints it, for people."}
@@ -965,10 +972,11 @@ components:
     State:
       type: string
       description: |
-        not_exactly_once if there is a finding, pending if a client may still send a record again, otherwise
-        exactly_once. The state of a report is the worst state of its topics. Only if at-least-once is expected,
+        not_exactly_once if a finding proves damage, pending if a client may still send a record again, undecided if there is a
+        probable duplicate or a doubt that is not excused, otherwise exactly_once.
+        The state of a report is the worst state of its topics. Only if at-least-once is expected,
         the state is at_least_once if there are findings and no record is lost.
-      enum: [exactly_once, at_least_once, pending, not_exactly_once]
+      enum: [exactly_once, at_least_once, undecided, pending, not_exactly_once]
     TopicVerdict:
       type: object
       required: [topic, seed, state, pending, counts, totals, findings]
@@ -982,7 +990,8 @@ components:
         counts: {$ref: "#/components/schemas/Counts"}
         totals: {$ref: "#/components/schemas/Totals"}
         findings: {type: array, description: "The first 1000, the worst kind first.", items: {$ref: "#/components/schemas/Finding"}}
-        doubts: {type: array, description: What would make exactly_once untrue. A doubt fails only a strict verdict., items: {$ref: "#/components/schemas/Doubt"}}
+        doubts: {type: array, description: What would make exactly_once untrue., items: {$ref: "#/components/schemas/Doubt"}}
+        decided_by: {type: string, description: What would prove or refute the probable duplicates of an undecided topic.}
         notes: {type: array, description: Observations that are not findings., items: {type: string}}
         limits: {$ref: "#/components/schemas/Limits"}
     Doubt:
@@ -993,6 +1002,7 @@ components:
         records: {type: integer, minimum: 0}
         text: {type: string, description: What would make exactly_once untrue.}
         decided_by: {type: string, description: What would answer the question.}
+        excused: {type: boolean, description: The doubt counts only in a strict verdict.}
     GroupVerdict:
       type: object
       required: [group, topic, consumed, read_again, skipped, lag]

@@ -26,6 +26,7 @@ const counts = (of, names) => COUNTS.filter(([key]) => of[key] > 0 && (!names ||
 const STATES = {
   not_exactly_once: ["bad", "✗", "not exactly once"],
   pending: ["waiting", "…", "pending"],
+  undecided: ["warn", "?", "undecided"],
   at_least_once: ["good", "✓", "at least once"],
   exactly_once: ["good", "✓", "exactly once"],
 };
@@ -66,10 +67,11 @@ const problems = (topics) => Object.keys(KINDS).map((kind) => [kind, topics.redu
 // meaning says what the state means.
 function meaning(v) {
   if (doubtsOf(v.topics).length > 0 && v.state !== "pending" && problems(v.topics).length === 0) {
-    return "Nothing is proven wrong. A doubt is a question that the requests leave open; it fails a run only with --strict.";
+    return "Nothing is proven wrong. A doubt is a question that the requests leave open.";
   }
   switch (v.topics.length > 0 && v.state) {
     case "not_exactly_once": return `${problems(v.topics).join(". ")}.`;
+    case "undecided": return `Nothing is proven wrong. ${problems(v.topics).join(". ")}.`;
     case "at_least_once": return `No record is lost. ${problems(v.topics).join(". ")}.`;
     case "pending": return "Nothing is wrong yet. A client may still send records again, because it does not know that they are stored.";
     case "exactly_once": return "Every record is stored once, and its producer knows it.";
@@ -126,7 +128,7 @@ function topicItem(t, i, topics) {
   const name = t.topic + (t.deleted ? " (deleted)" : "");
   const key = `topic ${name} ${topics.slice(0, i).filter((o) => o.topic === t.topic).length}`;
   return el("li", { class: `topic ${color}`, "data-key": key },
-    details(key, { atFirst: (t.state === "not_exactly_once" || t.doubts.length > 0) && i < OPEN_TOPICS },
+    details(key, { atFirst: (t.state === "not_exactly_once" || t.state === "undecided" || t.doubts.length > 0) && i < OPEN_TOPICS },
       [el("b", {}, el("span", { "aria-hidden": "true" }, `${sign} `), name, el("span", { class: "unseen" }, ` ${words}:`)), " ", el("span", { class: "fact" }, fact(t))],
       () => [
         el("p", { class: "hint" }, counts(t.counts)),

@@ -190,16 +190,3 @@ type ListedCell struct {
 	Call   string `json:"call,omitempty"`
 	Moment string `json:"moment"` // what happens, in words
 }
-
-// A SingleResult is the result of a single run.
-type SingleResult struct {
-	ExitCode int       `json:"exit_code"` // of a program that ended by itself
-	Restarts int       `json:"restarts"`
-	Input    int       `json:"input"` // records
-	Problems []Problem `json:"problems,omitempty"`
-	Note     string    `json:"note,omitempty"`
-	Compared bool      `json:"compared"` // with runs without faults
-	Whole    bool      `json:"whole"`    // every input record has had its effect
-
-	secrets *text.Redactor
-}

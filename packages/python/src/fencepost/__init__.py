@@ -109,7 +109,7 @@ class Fencepost:
         __tracebackhide__ = True
         if self._in_sweep:
             return
-        verdict = self.request("GET", f"/verdict?wait={wait}s&final=true&test=true")
+        verdict = self.request("GET", f"/verdict?wait={wait}s&final=true&test=true&language=python")
         if not verdict["ok"]:
             self.check_failed = True
             raise AssertionError(verdict["text"])

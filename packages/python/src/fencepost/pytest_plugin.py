@@ -63,7 +63,7 @@ def pytest_runtest_call(item: pytest.Item) -> Generator[None, Any, Any]:
         broker = item.stash.get(BROKER, None)
         if broker and not broker.check_failed and not broker._in_sweep:
             try:
-                report = broker.request("GET", "/verdict?final=true&test=true")["text"]
+                report = broker.request("GET", "/verdict?final=true&test=true&language=python")["text"]
             except FencepostError as e:
                 report = str(e)
             item.add_report_section("call", "fencepost", report)

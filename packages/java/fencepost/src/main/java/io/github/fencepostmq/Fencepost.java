@@ -152,7 +152,7 @@ public final class Fencepost implements BeforeEachCallback, AfterEachCallback, A
     if (process == null) {
       return doubts;
     }
-    Map<?, ?> verdict = Json.object(request("GET", "/verdict?final=true&test=true&wait=" + wait));
+    Map<?, ?> verdict = Json.object(request("GET", "/verdict?final=true&test=true&language=java&wait=" + wait));
     if (!Boolean.TRUE.equals(verdict.get("ok"))) {
       unchecked = false;
       throw new AssertionError(verdict.get("text"));

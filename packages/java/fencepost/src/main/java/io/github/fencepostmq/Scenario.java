@@ -28,7 +28,7 @@ public @interface Scenario {
    */
   String expect() default "";
 
-  /** Whether a doubt fails the check. Otherwise it is a warning. */
+  /** Whether an excused doubt fails the check, too. Otherwise it is a warning. */
   boolean strict() default false;
 
   /** Topics that are not judged, such as {@code *-changelog}. */
