@@ -43,6 +43,7 @@ type scheduler struct {
 	running         sync.WaitGroup
 	controls        *controls
 	hasAwaitedRetry atomic.Bool // in vain, see trial.Trial.AwaitsRetry
+	hasAwaitedStall atomic.Bool // in vain, so the sweep cannot pass, and no further cell waits
 
 	hasSuspect atomic.Bool // the first one has begun
 

@@ -66,10 +66,15 @@ func (s *scheduler) runCell(ctx context.Context, t trial.Trial) result.CellResul
 		}
 		r, rec = s.try(ctx, s.at.Baseline, t)
 	}
+	t.Purpose = trial.Confirm
+	if s.mustAwaitStall(&r) {
+		t.AwaitsStall = true
+		r, rec = s.tryWithPatience(ctx, t, r, rec)
+		playAgain = s.secondRun(ctx, t)
+	}
 	isWrong := slices.ContainsFunc(r.Problems, func(p result.Problem) bool {
 		return p.IsBug() || p.Outcome == cell.Stalled || p.Outcome == cell.Hung || p.Outcome == cell.ProgramFailed
 	})
-	t.Purpose = trial.Confirm
 	switch {
 	case ctx.Err() != nil:
 	case rec.Aborted && isWrong: // the abort may have done that, see AbortsOrphans

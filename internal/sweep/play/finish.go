@@ -24,6 +24,11 @@ type finisher struct {
 	orphaned time.Time // since when the transaction of a dead process has kept the run from ending
 	commits  int
 	progress time.Time // when that number last changed
+	stall    *stallWait
+}
+
+func (p *Player) newFinisher() *finisher {
+	return &finisher{player: p, flushed: -1, progress: time.Now(), stall: p.newStallWait()}
 }
 
 // Finish feeds the rest of the input, waits until the run is over, stops the program, and reads its outputs.
@@ -35,7 +40,7 @@ func (p *Player) Finish() {
 		p.feedAllButLast()
 	}
 	p.Stage.Input.FeedRest()
-	f := &finisher{player: p, flushed: -1, progress: time.Now()}
+	f := p.newFinisher()
 	for interrupted := 0; !p.Failed(); p.Restart(p.Stage.Reader) {
 		step, v := f.await()
 		if p.Rec.Survey != nil {
@@ -62,7 +67,7 @@ func (p *Player) Finish() {
 
 // AwaitFinish waits as finish does, but returns the step that would stop the program.
 func (p *Player) AwaitFinish() (pace.Step, *stage.Snapshot) {
-	return (&finisher{player: p, flushed: -1, progress: time.Now()}).await()
+	return p.newFinisher().await()
 }
 
 // await returns the first step that stops the program.
@@ -105,6 +110,7 @@ func (f *finisher) situation(v *stage.Snapshot) pace.Situation {
 	s.FirstPass = s.SinceCommit < patience && !v.HasReadAgain()
 	s.MayKill = p.Trial.MayKill && !p.Rec.Killed
 	s.NeverCommits = p.isLikeUncommitted(v)
+	f.stall.apply(&s, v)
 	if f.lookedAt.After(v.Active) {
 		s.Outputs = f.outputs
 	}

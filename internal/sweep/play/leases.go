@@ -16,12 +16,12 @@ import (
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
-// This file lets the leases of a dead process run out, because a relay may lease a row for longer than a run lasts.
+// This file lets the leases of a dead or stalled process run out, because a relay may lease a row for longer than a run lasts.
 
 // maxLeases is the number of different times that one dead process can leave.
 const maxLeases = 1000
 
-// findLeases keeps the leases that a process has left. It runs before the next process starts, which may lease rows of its own.
+// findLeases keeps the leases that a process has left. After a death it runs before the next process starts, which may lease rows of its own.
 func (p *Player) findLeases(in *stage.Instance) {
 	s := p.Stage
 	for _, proxy := range s.Proxies {
@@ -82,7 +82,7 @@ func (p *Player) expireLeases() {
 		if err != nil {
 			e.Error = err.Error()
 		} else if !slices.Contains(p.Rec.Expiries, e) {
-			p.Stage.Kafka.Trace.Note(trace.Event{Kind: trace.Disturbed, Text: fmt.Sprintf("the sweep moves %s back by a day, so that the lease of a dead process runs out", e.Column)})
+			p.Stage.Kafka.Trace.Note(trace.Event{Kind: trace.Disturbed, Text: fmt.Sprintf("the sweep moves %s back by a day, so that a lease runs out", e.Column)})
 		}
 		p.Rec.Expiries = text.AppendNew(p.Rec.Expiries, e)
 	}

@@ -194,7 +194,13 @@ func (q *RequestPlayer) conclude() {
 
 // awaitEnd waits for the end of a cell, takes a last look, and returns the silence before that.
 func (q *RequestPlayer) awaitEnd(g pace.Goal) time.Duration {
-	silence := q.awaitFlow(g, q.assessCell)
+	stall := q.newStallWait()
+	silence := q.awaitFlow(g, func(s *pace.Situation, v *stage.Snapshot) {
+		q.assessCell(s, v)
+		if g == pace.SameEnd {
+			stall.apply(s, v)
+		}
+	})
 	if !q.Failed() {
 		q.Stage.Outputs.PollLast()
 		q.look()

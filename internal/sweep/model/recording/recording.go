@@ -53,7 +53,7 @@ type Recording struct {
 	Accepted  bool   `json:",omitempty"` // the program has taken that record for a good one, see play.Player.TryAlone
 	BehindBad *int   `json:",omitempty"` // an input record that follows it in its partition
 
-	Expiries []Expiry `json:",omitempty"` // of the leases of dead processes
+	Expiries []Expiry `json:",omitempty"` // of the leases of dead or stalled processes
 
 	LeftOut []int      `json:",omitempty"` // see trial.Trial
 	Pair    trial.Pair `json:",omitzero"`  // the same

@@ -5,7 +5,7 @@ type Purpose string
 
 const (
 	Test    Purpose = ""        // a run of a cell
-	Confirm Purpose = "confirm" // a later run of a cell that has broken
+	Confirm Purpose = "confirm" // a later run of a cell that has broken or stalled
 	Learn   Purpose = "learn"   // a run without faults for the baseline
 	Control Purpose = "control" // a run without faults with a part of the input or a longer wait, with which a cell is compared
 	Single  Purpose = "single"  // fencepost run. It may share its broker with others, and has no time limit for a program that ends

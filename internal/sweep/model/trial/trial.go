@@ -34,6 +34,7 @@ type Trial struct {
 	InputEnd    int  // the number of records or requests that the run gets; 0 for all
 	AloneUntil  int  // if it is not 0, the run gets Record alone, and then only the records up to this number; see play.Alone
 	AwaitsRetry bool // see Player.awaitsRetry
+	AwaitsStall bool // an earlier run of the cell has stalled, see play.stallWait
 
 	FileDelay time.Duration // for which the first input file after the fault waits at least, if the files are fed in order
 
@@ -48,7 +49,7 @@ type Trial struct {
 
 	OtherIDs   bool // see stage.Config
 	MayKill    bool // see Situation
-	KeepLeases bool // the sweep does not let the leases of a dead process run out
+	KeepLeases bool // the sweep does not let any lease run out
 
 	KeepsCommand bool // the run starts the user's jar, also if the sweep has extracted it
 }

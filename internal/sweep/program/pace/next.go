@@ -78,10 +78,10 @@ type Situation struct {
 	MayRetry                           bool  // so recently that the sweep waits for its retry
 	FirstPass                          bool  // no record was delivered twice, and the last commit is so recent that the program may still work on its batch
 	HasOrphans                         bool  // a dead process has left a transaction open
-	HasLeases                          bool  // the same with rows that it has leased
+	HasLeases                          bool  // it has left leased rows, or a stalled process has
 	HasSecond                          bool  // a second instance lives
 	Reached                            bool  // the fault has happened
-	Recovers                           bool  // a process computes, has still to open a stream again, or may still retry in a run with a shorter input
+	Recovers                           bool  // a process computes, has still to open a stream again, or may still retry in a run that waits for that
 	Unassigned                         bool  // a second instance has ended, and the first has got no assignment since
 	NeverCommits                       bool  // an earlier run without faults has waited for a commit in vain, and this one has come as far
 

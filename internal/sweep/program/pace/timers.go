@@ -30,6 +30,9 @@ var DefaultTimers = Timers{
 // LongestPause returns the longest silence within the work for one record or request that a run without faults waits for.
 func (t Timers) LongestPause() time.Duration { return t.Lost + t.Quiet }
 
+// LongestStall returns how long a program that seems to stall gets to go on by itself. That outlasts a retry or a timeout after a minute.
+func (t Timers) LongestStall() time.Duration { return 2 * t.Silent }
+
 // Backoff returns the pause before the restart of a process that has exited so often in a row.
 func (t Timers) Backoff(failures int) time.Duration {
 	return min(t.MinBackoff<<min(failures, 10), t.MaxBackoff)
