@@ -2,6 +2,7 @@ package virtual
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/fencepostmq/fencepost/internal/cell"
@@ -10,8 +11,8 @@ import (
 	"github.com/fencepostmq/fencepost/internal/verdict"
 )
 
-// judge describes the outcome of a cell, and reports whether it breaks the cell.
-func (r *result) judge(c cell.Cell, s *settings) (report string, breaks bool) {
+// judge describes the outcome of a cell, and reports whether it fails the test, as an undecided cell does.
+func (r *result) judge(c cell.Cell, s *settings) (report string, fails bool) {
 	end := ended.End{
 		Hung: r.hung, Reached: !r.reaction.FiredAt.IsZero(),
 		BeforeProduce: r.reaction.BeforeProduce, SentAgain: r.reaction.SentAgain, Waited: r.returnedAt.Sub(r.reaction.FiredAt),
@@ -21,13 +22,19 @@ func (r *result) judge(c cell.Cell, s *settings) (report string, breaks bool) {
 		end.Code = 1
 		v = verdict.AfterFailure(v)
 	}
-	d := ended.Decide(c, end, &v, ended.Rules{Criteria: r.criteria, MayGiveUp: true, HangBreaks: true})
+	mayVary := func(topic string) bool { return !slices.Contains(r.counted, topic) }
+	d := ended.Decide(c, end, &v, ended.Rules{Criteria: r.criteria, MayGiveUp: true, HangBreaks: true, MayVary: mayVary})
 	lines := []string{fmt.Sprintf("%s: with the fault %q, %s", d.Outcome, c.Rule, r.ending())}
-	if d.Breaks && s.Allows(c, d.Outcome, &v) {
-		d.Breaks = false
+	state := d.Result()
+	if state != verdict.ResultPassed && s.Allows(c, d.Outcome, &v) {
+		d.Breaks, state = false, verdict.ResultPassed
 		lines = append(lines, "the options of the sweep allow that")
 	}
 	lines = append(lines, r.explain(c, d, &v)...)
+	if state == verdict.ResultUndecided {
+		lines[0] = state.Word() + ": " + strings.TrimPrefix(lines[0], string(cell.Undecided)+": ")
+		lines = append(lines, r.question(c, d)...)
+	}
 	if r.reaction.Outlasted != nil {
 		lines = append(lines, r.notTried(ended.NotGivenUp(c, r.reaction.Outlasted), "SweepOutage"))
 	}
@@ -37,7 +44,23 @@ func (r *result) judge(c cell.Cell, s *settings) (report string, breaks bool) {
 	if r.left != nil { // no failure: if sarama's constructor fails, it leaves goroutines and returns nothing to close
 		lines = append(lines, leftBehind+r.left.String())
 	}
-	return strings.Join(lines, "\n"), d.Breaks
+	return strings.Join(lines, "\n"), state != verdict.ResultPassed
+}
+
+// question says what decides a cell that is undecided.
+func (r *result) question(c cell.Cell, d ended.Decision) (lines []string) {
+	if d.Unproven != "" {
+		lines = append(lines, "this proves no bug, because "+d.Unproven)
+	}
+	accepts := ended.Selector{Pattern: c.Fault, Outcome: d.Outcome}
+	switch d.Outcome {
+	case cell.WrongCount:
+		accepts = ended.Selector{Pattern: d.Outcome.Word()} // any fault may cost time
+		lines = append(lines, "if the number is fixed, give it with b.Expect")
+	case cell.Undecided:
+		lines = append(lines, fmt.Sprintf(adviceOnReplaced, r.api))
+	}
+	return append(lines, fmt.Sprintf("if that is right, add %s.SweepAllow(%q)", r.api, accepts))
 }
 
 func (r *result) client() verdict.Library {
@@ -50,6 +73,9 @@ func (r *result) explain(c cell.Cell, d ended.Decision, v *verdict.Report) []str
 		return []string{"to do: " + adviceOnHang}
 	case cell.ProgramFailed:
 		return r.explainError(c, d)
+	}
+	if d.Result() == verdict.ResultUndecided {
+		return []string{ended.Evidence(v)}
 	}
 	lines := []string{strings.TrimSpace(verdict.InGo(*v, r.api).String())}
 	if d.Breaks && ended.IsCombined(c) && ended.IsLoss(d.Outcome, v) {

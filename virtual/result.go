@@ -18,9 +18,10 @@ const (
 	adviceOnDial = "the broker has no port, so each client has to connect with b.Dial, as in fencepost docs go-test#other-clients. If yours takes no dialer, " + useRealTime
 	leftBehind   = "goroutines were left behind:\n"
 
-	adviceOnHang    = "return an error that no retry cures, and give each request a timeout. If a call of the client never returns, look for a later version of it"
-	adviceOnKeeping = "if the function keeps a failed record for its next run, and consumers drop duplicates, %s.SweepAllow(%q) accepts that"
-	adviceOnFailure = "; if the function may give up, as when retries are off to keep the order, add %s.SweepAllow(%q)"
+	adviceOnHang     = "return an error that no retry cures, and give each request a timeout. If a call of the client never returns, look for a later version of it"
+	adviceOnKeeping  = "if the function keeps a failed record for its next run, and consumers drop duplicates, %s.SweepAllow(%q) accepts that"
+	adviceOnReplaced = "another record may stand for one that is not stored; if that is a second attempt, name the part that stays with %s.Identity"
+	adviceOnFailure  = "; if the function may give up, as when retries are off to keep the order, add %s.SweepAllow(%q)"
 )
 
 // A result is what has happened in a run. It is plain data, because a broker cannot be used outside its bubble.
@@ -36,7 +37,8 @@ type result struct {
 	reaction    fault.Reaction // to the cell's rule
 	verdict     verdict.Report
 	criteria    verdict.Criteria
-	api         string // the package by which messages name an option
+	counted     []string // see run
+	api         string   // the package by which messages name an option
 
 	// These are set only without faults.
 	workload ended.Workload

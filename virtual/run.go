@@ -26,6 +26,7 @@ type run struct {
 	options   []kafkatest.Option
 	cell      *cell.Cell // nil without faults
 	expected  kafkatest.Workload
+	counted   []string // see ended.CountedTopics
 	settings  *settings
 	limit     time.Duration
 	grace     time.Duration
@@ -70,7 +71,7 @@ func (r run) record() (*result, error) {
 		return nil, err
 	}
 	s := server.Of(b)
-	played := &result{limit: r.limit, realTime: r.realTime, criteria: s.Journal.Criteria(), api: s.Config.Package}
+	played := &result{limit: r.limit, realTime: r.realTime, criteria: s.Journal.Criteria(), counted: r.counted, api: s.Config.Package}
 	began := time.Now()
 	played.hung, played.err = r.call(b)
 	played.returnedAt = time.Now()

@@ -25,7 +25,8 @@ import (
 // A cell fails unless every record is written exactly once, or produce returns an error. An error is right after a fatal error, an outage
 // or a fault at a commit. After another fault it is right if the client has sent the request again, if a second has passed, or if no record
 // had been sent; the option [kafkatest.Strict] rejects these three. An error never excuses a duplicate, or the loss of a record that
-// [kafkatest.Broker.ExpectStored] has named. A function that does not return fails its cell. [kafkatest.SweepAllow] accepts further outcomes.
+// [kafkatest.Broker.ExpectStored] has named. A function that does not return fails its cell, and so does a run that
+// is UNDECIDED. [kafkatest.SweepAllow] accepts further outcomes.
 //
 // The default of [kafkatest.SweepDelay] is a minute, and a long outage lasts ten without [kafkatest.SweepOutage].
 //
@@ -71,6 +72,7 @@ func Sweep(t *testing.T, produce func(ctx context.Context, b *kafkatest.Broker) 
 	for _, cell := range cells {
 		r := plain
 		r.cell, r.limit, r.expected, r.settings = &cell, limitOf(cell, config, base), base.workload, config
+		r.counted = ended.CountedTopics(&base.verdict)
 		runs = append(runs, r)
 	}
 	if config.RealTime && !base.workload.Upstream { // the runs would share the topics of a real cluster

@@ -100,7 +100,7 @@ var sweeps = map[string]struct {
 		produce: withAudit(inLoop(sendOnce)), broker: wide, only: longOutage, option: kafkatest.SweepAllow("produce/after/long-outage/second=duplicated"), passes: true,
 	},
 	"a second topic, skipped":   {produce: withAudit(inLoop(sendOnce)), broker: wide, only: longOutage, skip: []string{"produce/after/long-outage/second"}, passes: true},
-	"a hang in a second topic":  {produce: withAudit(hangAfterError), broker: wide, only: longOutage, passes: true, want: []string{"hung: "}},
+	"a hang in a second topic":  {produce: withAudit(hangAfterError), broker: wide, only: longOutage, want: []string{"UNDECIDED: hung: ", `kafkatest.SweepAllow("long-outage=hung")`}},
 	"a record that is buffered": {produce: neverFlushes, want: []string{"before it flushes"}, not: []string{"partition"}},
 
 	"a retry with a new timestamp": {
@@ -138,11 +138,16 @@ var sweeps = map[string]struct {
 		`missing: with the fault "outage 10m0s before`, `kafkatest.SweepAllow("long-outage=missing") accepts that`,
 	}},
 	"a second attempt that differs": {
-		produce: threeOrders(resendsAs(secondAttempt), givesUp), broker: []kafkatest.Option{kafkatest.Expect("at-least-once")}, only: longOutage, passes: true,
-		want: []string{`undecided: with the fault "outage 10m0s before`},
+		produce: threeOrders(resendsAs(secondAttempt), givesUp), broker: []kafkatest.Option{kafkatest.Expect("at-least-once")}, only: longOutage,
+		want: []string{`UNDECIDED: with the fault "outage 10m0s before`, "kafkatest.Identity"},
 	},
-	"a dead letter": {produce: threeOrders(resendsAs(deadLetter), givesUp), broker: wide, only: longOutage, passes: true, want: []string{`undecided: with the fault "outage 10m0s before`}},
-	"equal records": {produce: heartbeats, only: longOutage, passes: true, want: []string{`program failed: with the fault "outage 10m0s after`}},
+	"a dead letter": {
+		produce: threeOrders(resendsAs(deadLetter), givesUp), broker: wide, only: []string{"produce/before/long-outage"},
+		want: []string{`UNDECIDED: with the fault "outage 10m0s before`, `kafkatest.SweepAllow("long-outage=undecided")`}, not: []string{"exactly once"},
+	},
+	"a dead letter, allowed": {produce: threeOrders(resendsAs(deadLetter), givesUp), broker: wide, only: longOutage, option: kafkatest.SweepAllow("long-outage=undecided"), passes: true},
+	"an outcome, allowed":    {produce: duplicates, only: lostAck, option: kafkatest.SweepAllow("duplicated"), passes: true, not: []string{"matches no cell"}},
+	"equal records":          {produce: heartbeats, only: longOutage, passes: true, want: []string{`program failed: with the fault "outage 10m0s after`}},
 	"keeps what has failed": {
 		produce: threeOrders(ignoreError, givesUp), only: longOutage, skip: []string{"fatal"}, passes: true, want: []string{`missing: with the fault "outage 10m0s before`},
 	},

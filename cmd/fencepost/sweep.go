@@ -56,7 +56,7 @@ with fencepost docs quickstart.
 
 Exit codes:
   0  PASSED
-  1  FAILED: a cell breaks or could not run, a note is forbidden, or the sweep was interrupted
+  1  FAILED: a cell breaks or could not run, --forbid matches, or the sweep was interrupted
   2  invalid flags; or the program cannot be confined, fails without faults, survives a kill as in a container, is seen to write to your original database, or is refused that database or another broker
   3  UNDECIDED: something went wrong without proof of a bug, or nothing was tried; answer with --allow or --forbid`,
 		Example: `  fencepost sweep --input orders=orders.jsonl \

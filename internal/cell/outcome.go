@@ -45,6 +45,9 @@ const (
 // Unproven is no outcome of a cell. It is the name by which --allow and --forbid select all damage that a correct program may have, too.
 const Unproven Outcome = "unproven"
 
+// IsDoubt reports whether an outcome leaves a sweep undecided where it does not fail it.
+func (o Outcome) IsDoubt() bool { return o == Undecided || o == Stalled || o == Hung }
+
 // Word returns an outcome with dashes for its spaces, so that it needs no quotes in a shell.
 func (o Outcome) Word() string { return strings.ReplaceAll(string(o), " ", "-") }
 

@@ -1,7 +1,10 @@
 package ended
 
 import (
+	"strings"
+
 	"github.com/fencepostmq/fencepost/internal/cell"
+	"github.com/fencepostmq/fencepost/internal/text"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 )
 
@@ -38,4 +41,21 @@ func AllowKeeping(c cell.Cell, loss cell.Outcome) string {
 		loss = cell.Missing // which covers both phases
 	}
 	return c.Fault + "=" + string(loss)
+}
+
+// Evidence returns the findings and the open doubts of a verdict, one in each line. An undecided cell shows them in place of the whole verdict,
+// which would say whether each topic is exactly once.
+func Evidence(v *verdict.Report) string {
+	var lines []string
+	for _, t := range v.Topics {
+		for _, f := range t.Findings {
+			lines = append(lines, t.Name+": "+f.Text)
+		}
+		for _, d := range t.Doubts {
+			if !d.Excused {
+				lines = append(lines, t.Name+": "+d.Text)
+			}
+		}
+	}
+	return text.PrintableLines(strings.Join(lines, "\n"))
 }

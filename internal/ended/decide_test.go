@@ -35,3 +35,34 @@ func TestErrorAfterTemporaryFault(t *testing.T) {
 		})
 	}
 }
+
+func TestResultOfCell(t *testing.T) {
+	suspected := verdictWith(verdict.ProbablyDuplicated)
+	suspected.State = verdict.Undecided
+	doubted := verdict.Report{State: verdict.Undecided}
+	isFixed := Rules{MayVary: func(string) bool { return false }}
+	for name, c := range map[string]struct {
+		fault string
+		end   End
+		v     verdict.Report
+		rules Rules
+		want  verdict.Result
+	}{
+		"exactly once":                   {cell.Drop, End{}, verdictWith(), Rules{}, verdict.ResultPassed},
+		"only another number":            {cell.Drop, End{}, verdictWith(verdict.WrongCount), Rules{}, verdict.ResultUndecided},
+		"another number than --records":  {cell.Drop, End{}, verdictWith(verdict.WrongCount), isFixed, verdict.ResultFailed},
+		"a number beside a finding":      {cell.LongOutage, End{}, verdictWith(verdict.WrongCount, verdict.Missing), Rules{}, verdict.ResultFailed},
+		"a probable duplicate":           {cell.Drop, End{}, suspected, Rules{}, verdict.ResultUndecided},
+		"one that the number proves":     {cell.Drop, End{}, verdictWith(verdict.ProbablyDuplicated, verdict.WrongCount), Rules{}, verdict.ResultFailed},
+		"a doubt":                        {cell.Drop, End{}, doubted, Rules{}, verdict.ResultUndecided},
+		"a doubt in a lenient cell":      {cell.Outage, End{}, doubted, Rules{}, verdict.ResultUndecided},
+		"a hang":                         {cell.Drop, End{Hung: true}, verdictWith(), Rules{}, verdict.ResultFailed},
+		"a hang in a lenient cell":       {cell.Outage, End{Hung: true}, verdictWith(), Rules{}, verdict.ResultUndecided},
+		"an error after a fatal failure": {cell.Fatal, End{Code: 1}, verdictWith(verdict.Missing), Rules{}, verdict.ResultPassed},
+	} {
+		c.end.Reached = true
+		if d := Decide(cell.Cell{API: "produce", Fault: c.fault}, c.end, &c.v, c.rules); d.Result() != c.want {
+			t.Errorf("%s: got %+v, want %s", name, d, c.want)
+		}
+	}
+}

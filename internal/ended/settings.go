@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/fencepostmq/fencepost/internal/cell"
+	"github.com/fencepostmq/fencepost/internal/lists"
 	"github.com/fencepostmq/fencepost/internal/protect"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 )
@@ -14,7 +15,7 @@ import (
 // Settings are what the options of a sweep in a Go test have set. Option is kafkatest.Option, which this package cannot import.
 type Settings[Option any] struct {
 	Only, Skip []string // patterns, see Cell.Matches
-	Allow      []string // PATTERN[=OUTCOME]
+	Allow      []string // see Selector
 	MayChange  []string // in a real cluster
 	Lengths
 	Broker []Option
@@ -33,9 +34,12 @@ func (s *Settings[Option]) Check() error {
 	return errors.Join(err, CheckOutage("SweepOutage", s.Outage))
 }
 
+// outcomes are those of a function.
+var outcomes = cell.VerdictOutcomesAnd(cell.Undecided, cell.InDoubt, cell.ProgramFailed, cell.Hung, cell.NotReached, cell.CouldNotRun)
+
 func (s *Settings[Option]) allowances() (all []Selector, err error) {
 	for _, entry := range s.Allow {
-		a, err := ParseSelector(entry, cell.VerdictOutcomesAnd(cell.Undecided, cell.InDoubt, cell.ProgramFailed, cell.Hung, cell.NotReached, cell.CouldNotRun))
+		a, err := ParseSelector(entry, outcomes)
 		if err != nil {
 			return nil, fmt.Errorf("SweepAllow %w", err)
 		}
@@ -65,7 +69,7 @@ func (s *Settings[Option]) Select(all []cell.Cell) (cells []cell.Cell, notes []s
 		}
 	}
 	check("SweepOnly", s.Only)
-	check("SweepAllow", s.Allow)
+	check("SweepAllow", lists.Filter(s.Allow, func(entry string) bool { return !Selector{Pattern: entry}.IsName(outcomes) }))
 	for _, c := range all {
 		if Selects(c, s.Only, s.Skip) {
 			cells = append(cells, c)

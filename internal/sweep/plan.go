@@ -121,12 +121,12 @@ func (o *Options) keepQuick(trials []trial.Trial, left []trial.Untried, r *resul
 	return quick, left, nil
 }
 
-// doubts are the names with which a user answers an undecided sweep. Such an answer must not take a kill from any cell.
-var doubts = []cell.Outcome{cell.Undecided, cell.Unproven, cell.Stalled, cell.Hung}
-
 // expectsKills reports whether the user holds a program to its promise when it is killed in a cell.
 func (o *Options) expectsKills(profile *trial.Profile, c cell.Cell) bool {
 	covers := func(pattern string) bool { return faults.MatchesKill(profile, c, pattern) }
-	allowsDamage := func(a ended.Selector) bool { return covers(a.Pattern) && !slices.Contains(doubts, a.Outcome) }
+	allowsDamage := func(a ended.Selector) bool {
+		answersDoubt := a.Outcome.IsDoubt() || a.Outcome == cell.Unproven // that must not take a kill from any cell
+		return covers(a.Pattern) && !answersDoubt
+	}
 	return !slices.ContainsFunc(o.Skip, covers) && !slices.ContainsFunc(o.Allow, allowsDamage)
 }

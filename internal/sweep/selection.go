@@ -205,7 +205,8 @@ func ParseSelector(p *spec.Program, entry string) (ended.Selector, error) {
 		_, name, _ := strings.Cut(entry, "=")
 		return selector, fmt.Errorf("%q: unknown outcome %q: want %s, or a note of fencepost docs reports#notes", entry, name, strings.Join(names, ", "))
 	}
-	if selector.IsName(names) || selector.IsName(note.Names) {
+	isFault := slices.ContainsFunc(faults.All(), func(f *faults.Fault) bool { return f.Name == selector.Pattern }) // also of another kind of program
+	if isFault || selector.IsName(names) || selector.IsName(note.Names) {
 		return selector, nil
 	}
 	err = CheckPattern(p, selector.Pattern)

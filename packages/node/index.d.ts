@@ -101,7 +101,7 @@ export interface SweepOptions extends Pick<Options, 'faults' | 'brokers' | 'seed
   expect?: 'exactly-once' | 'at-least-once' | `${string}=${string}` | string[] | Record<string, 'exactly-once' | 'at-least-once'>
   /** Whether the order of each key is compared. */
   ordered?: boolean
-  /** Notes that fail the sweep, such as `any-block`. Others are warnings. */
+  /** What fails the sweep, written as for `allow`, such as `blocked`. */
   forbid?: string | string[]
   /** Whether the sweep ends at the first cell that breaks. */
   failFast?: boolean
@@ -162,7 +162,7 @@ export interface SweepOptions extends Pick<Options, 'faults' | 'brokers' | 'seed
   topics?: string[]
   /** Patterns of the cells to run, such as `kill`. */
   only?: string | string[]
-  /** The cells that may have a problem without failing the sweep, as `PATTERN[=OUTCOME]`. */
+  /** What may go wrong: cells, an outcome or a note, or `CELLS=OUTCOME`. */
   allow?: string | string[]
   /** The topics that hold updates of an aggregate, as `TOPIC[=FIELD]`. */
   last?: string | string[]

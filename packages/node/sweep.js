@@ -78,8 +78,9 @@ async function runSweep(binary, command, { input = {}, cwd, signal, flags = [], 
       return report
     }
     fs.rmSync(resultFile, { force: true })
-    keep = code === 1 && fs.readdirSync(folder).length > 0 // the report has commands that need the files
-    throw new Error((code === 1 && report) || errors.trim() || `fencepost sweep ended with exit code ${code}`)
+    const hasResult = code === 1 || code === 3 // FAILED or UNDECIDED
+    keep = hasResult && fs.readdirSync(folder).length > 0 // the report has commands that need the files
+    throw new Error((hasResult && report) || errors.trim() || `fencepost sweep ended with exit code ${code}`)
   } finally {
     if (!keep) fs.rmSync(folder, { recursive: true })
   }

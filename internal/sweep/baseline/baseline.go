@@ -356,6 +356,11 @@ func (b *Baseline) WorkloadIn(run string) ended.Workload {
 	return w
 }
 
+// MayVary reports whether the user has not given the number of records in an output.
+func (b *Baseline) MayVary(name string) bool {
+	return !slices.ContainsFunc(b.Survey.Counted, func(topic string) bool { return naming.PlainName(topic, b.Run) == name })
+}
+
 // Timeout returns the time limit of a run.
 func (b *Baseline) Timeout() time.Duration {
 	switch s := b.Spec; {

@@ -109,7 +109,7 @@ type Fault struct {
 	TwoInstances bool
 	Slow         bool // its cells start first
 
-	// Unproven says why a correct program may have any damage in its cells, or is "". See judge.Problem.
+	// Unproven says why a correct program may have any damage in its cells, or is "". Such damage leaves a sweep undecided.
 	Unproven string
 
 	// Lenient reports whether a cell must not surprise a user whose sweep passes without it: what allows or skips a kill covers it, in front of
@@ -215,7 +215,7 @@ func ScriptOf(b *baseline.Baseline, c cell.Cell) *play.Script {
 // RulesOf returns how a cell is judged.
 func RulesOf(b *baseline.Baseline, c cell.Cell) *judge.Rules {
 	f := Of(c)
-	rules := &judge.Rules{Moment: MomentOf(c, CallOf(&b.Profile, c)), Class: f.Class, MayGiveUp: f.MayGiveUp, Unproven: f.Unproven}
+	rules := &judge.Rules{Moment: MomentOf(c, CallOf(&b.Profile, c)), Class: f.Class, MayGiveUp: f.MayGiveUp}
 	if b.Program.KeepsRunning() { // for a program that ends, ended.Judge has the rules
 		rules.Aim, rules.Cause, rules.Judge, rules.Notes, rules.CopiedIDs = f.Aim, f.Cause, f.Judge, f.Notes, f.CopiedIDs
 		rules.IsLenient, rules.Wrong = f.IsLenient(c), f.Wrong

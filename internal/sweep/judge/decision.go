@@ -2,7 +2,6 @@
 package judge
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -33,8 +32,7 @@ type Rules struct {
 
 	CopiedIDs func(*baseline.Baseline) map[string]string // see faults.Fault
 
-	MayGiveUp bool   // the fault outlasts the retries of a correct program
-	Unproven  string // see faults.Fault
+	MayGiveUp bool // the fault outlasts the retries of a correct program
 	IsLenient bool
 	Wrong     []cell.Outcome // the outcomes that are wrong in a lenient cell; nil for all
 }
@@ -84,7 +82,6 @@ func Decide(r *recording.Recording, b *baseline.Baseline, rules *Rules) *Decisio
 	doubtAfterRefusal(decision, r)
 	for i := range decision.Problems {
 		p := &decision.Problems[i]
-		p.Unproven = cmp.Or(p.Unproven, rules.Unproven)
 		p.Evidence = phrase.JoinClauses(p.Evidence, shorterInput(r, b))
 		if b.Program.KeepsRunning() {
 			p.completeAdvice()

@@ -8,6 +8,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/ended"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
+	"github.com/fencepostmq/fencepost/internal/sweep/compare/naming"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
 	"github.com/fencepostmq/fencepost/internal/text"
 	"github.com/fencepostmq/fencepost/internal/verdict"
@@ -28,12 +29,13 @@ func judgeEnded(decision *Decision, r *recording.Recording, b *baseline.Baseline
 	if b.Compares() { // the comparison replaces the verdict, so ended.Decide has to judge only the exit
 		v = &verdict.Report{State: verdict.ExactlyOnce}
 	}
-	d := ended.Decide(r.Cell, end, v, ended.Rules{Criteria: b.Survey.Criteria})
+	mayVary := func(topic string) bool { return b.MayVary(naming.PlainName(topic, r.Name)) }
+	d := ended.Decide(r.Cell, end, v, ended.Rules{Criteria: b.Survey.Criteria, MayVary: mayVary})
 	outcome := d.Outcome
 	decision.Outcome = outcome
 	decision.Compared = len(ofOutputs) > 0 && (b.Compares() || outcome == cell.ExactlyOnce)
 
-	p := Problem{Outcome: outcome, IsWrong: d.Breaks, Advice: adviceFor(r, d, v, b)}
+	p := Problem{Outcome: outcome, IsWrong: d.Breaks, Unproven: d.Unproven, Advice: adviceFor(r, d, v, b)}
 	if outcome == cell.ProgramFailed {
 		p.Text = fmt.Sprintf("the program ended with exit code %d", r.ExitCode)
 	}
@@ -56,6 +58,10 @@ func judgeEnded(decision *Decision, r *recording.Recording, b *baseline.Baseline
 		}
 		decision.Problems = append(ofOutputs, p)
 	case b.Compares():
+		decision.Problems = append(ofOutputs, p)
+	case d.Result() == verdict.ResultUndecided:
+		decision.Report, decision.HasAdvice = "", false
+		p.Text = ended.Evidence(v)
 		decision.Problems = append(ofOutputs, p)
 	default: // the verdict has found the problem, and the comparison adds the names of the records
 		p.Verdict = decision.Report
@@ -120,6 +126,8 @@ func adviceFor(r *recording.Recording, d ended.Decision, v *verdict.Report, b *b
 	case cell.Undecided:
 		return "a record is not stored as it was sent, but another may stand for it. If that is a second attempt with another header or field, " +
 			"name the part that stays with --identity, such as --identity key"
+	case cell.InDoubt:
+		return adviceOnDoubts(v)
 	case cell.WrongCount:
 		if ended.IsCombined(c) && ended.IsLoss(o, v) {
 			return "" // the program has stopped at the failed send, see explainCombined
@@ -133,11 +141,20 @@ func adviceFor(r *recording.Recording, d ended.Decision, v *verdict.Report, b *b
 		if ended.IsCombined(c) {
 			return "the program has probably sent a failed record again, with a new id or time in it: " + verdict.AdviceOnResend
 		}
-		return "if the program writes for a fixed time, the number differs in each run: use --allow '*=wrong count'"
+		return "if the number is fixed, give it with --records TOPIC=N; if the program writes for a fixed time, use --allow wrong-count"
 	}
 	for _, t := range v.Topics {
 		if i := slices.IndexFunc(t.Findings, func(f verdict.Finding) bool { return cell.OutcomeOfKind(f.Kind) == o }); i >= 0 {
 			return t.Findings[i].Advice
+		}
+	}
+	return ""
+}
+
+func adviceOnDoubts(v *verdict.Report) string {
+	for _, t := range v.Topics {
+		if i := slices.IndexFunc(t.Doubts, func(d verdict.Doubt) bool { return !d.Excused }); i >= 0 {
+			return "settle the doubt with " + t.Doubts[i].DecidedBy
 		}
 	}
 	return ""

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/cell"
+	"github.com/fencepostmq/fencepost/internal/ended"
 	"github.com/fencepostmq/fencepost/internal/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
@@ -62,7 +63,27 @@ func Explain(decision *Decision, r *recording.Recording, b *baseline.Baseline, f
 		}
 		all = append(all, p)
 	}
+	doubtCountedSurplus(all, b)
 	return all
+}
+
+// doubtCountedSurplus marks the duplicates as unproven if nothing is wrong but the number of outputs. For example, a pause makes the run
+// longer, so a timer that the runs without faults were too short for writes one more heartbeat.
+func doubtCountedSurplus(problems []Problem, b *baseline.Baseline) {
+	isCounted := func(p Problem) bool {
+		if p.Outcome != cell.Duplicated || !b.MayVary(p.Sink) {
+			return false
+		}
+		return lists.Every(p.Finding.Subjects, func(s compare.Subject) bool { return s.Name == "" })
+	}
+	if !lists.Every(problems, func(p Problem) bool { return !p.IsWrong || isCounted(p) }) {
+		return
+	}
+	for i := range problems {
+		if p := &problems[i]; p.IsWrong {
+			p.Unproven = ended.OnlyCounted + "; if a timer does, use " + phrase.IgnoreFlag(p.Sink) + "; otherwise name the part that occurs once with --identity"
+		}
+	}
 }
 
 // problemOf returns the problem for a finding and its cause. The caller decides whether it is wrong.

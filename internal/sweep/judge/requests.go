@@ -82,11 +82,6 @@ func leavesOut(e *baseline.Expected, request int) bool { return e.Statuses[reque
 
 func isLost(d state.Difference) bool { return d.Kind == compare.Lost }
 
-// isToleratedRepeat reports whether a topic has the same record again, and may have. Even a correct relay resends after a crash.
-func (end *endState) isToleratedRepeat(d state.Difference) bool {
-	return d.Kind == state.Repeated && end.Tolerates(d)
-}
-
 // bestAssessment returns the assessment against the expected state that leaves least unexplained.
 func (end *endState) bestAssessment(all []*baseline.Expected) assessment {
 	if m := end.closestOf(all, end.got); m.IsRight() {
@@ -125,7 +120,7 @@ func (end *endState) wrong(a assessment, kinds ...compare.Kind) []state.Differen
 
 // problems returns the problems that break the cell, and then those with an excuse.
 func (end *endState) problems() []Problem {
-	all := end.broken()
+	all := append(end.broken(), end.avoidableRepeats()...)
 	for _, g := range end.best.excused {
 		if g.isOnlyNote() {
 			continue
@@ -218,12 +213,7 @@ func (end *endState) halfDone() *Problem {
 
 // notes returns what the user should know about a cell, although it may be on purpose.
 func (end *endState) notes() (all []note.Note) {
-	for _, d := range lists.Filter(state.Merge(end.best.Differences), end.isToleratedRepeat) {
-		all = append(all, note.Note{
-			Name: note.Repeated,
-			Text: fmt.Sprintf("after a fault, %s gets a record again, so its readers have to drop repeats: %s", phrase.PlaceName(d.Sink), end.whyRepeated()),
-		})
-	}
+	all = end.notesOfRepeats()
 	for _, g := range end.best.excused {
 		all = append(all, g.undoneNotes(end.Requests[g.request].Route, sinksOf(g.differences)...)...)
 		for _, d := range g.differences {
@@ -258,11 +248,4 @@ func (end *endState) failsAfterFault(request int) bool {
 	isDenied := x.Denial != "" // such as status 200 with "ok": false
 	hasFailed := hasNoResponse || x.Status >= 500 || isDenied
 	return hasFailed && recording.IsGood(end.Whole.Statuses[request])
-}
-
-func (end *endState) whyRepeated() string {
-	if end.rec.Cell.Fault == cell.Disconnect {
-		return "a producer without idempotence resends it if the response is lost"
-	}
-	return "the program had sent it, but had not yet marked it as sent"
 }

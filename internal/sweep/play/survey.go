@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/ended"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare/naming"
@@ -153,6 +154,7 @@ func (p *Player) checkCounts() {
 	}
 	v, err := p.broker.Verdict(p.Stage.Context(), verdict.Query{Final: true})
 	p.Stage.Fail(err)
+	p.Rec.Survey.Counted = ended.CountedTopics(&v)
 	for _, t := range v.Topics {
 		if t.Totals[verdict.WrongCount] > 0 && !t.State.Passed() {
 			p.Stage.Fail(fmt.Errorf("even without faults the number of records is wrong:\n%s", strings.TrimSuffix(t.String(), "\n")))

@@ -3,7 +3,6 @@ package report
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/cell"
@@ -33,7 +32,7 @@ func title(r *result.Result) string {
 func resultLine(r *result.Result) string {
 	switch {
 	case !r.Passed():
-		return strings.ToUpper(string(r.State())) + after(" in ", duration(r)) + ": " + whyNotPassed(r, typedName(r))
+		return r.State().Word() + after(" in ", duration(r)) + ": " + whyNotPassed(r, typedName(r))
 	case r.Listed != nil:
 		return listedCells(r, typedName(r))
 	}

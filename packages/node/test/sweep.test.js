@@ -11,6 +11,7 @@ const producer = [process.execPath, '-e', `(async () => {
   const producer = new (require('kafkajs').Kafka)({ brokers: [process.env.KAFKA] }).producer({ idempotent: true })
   await producer.connect()
   await producer.send({ topic: 'orders', messages: [{ key: 'o-1', value: 'an order' }] })
+  if (process.env.BEATS && process.env.FENCEPOST_CELL !== 'none') await producer.send({ topic: 'orders', messages: [{ value: 'a heartbeat' }] })
   await producer.disconnect()
 })()`]
 
@@ -30,6 +31,12 @@ test('a note is a warning', async (t) => {
 })
 
 test('a forbidden note', () => assert.rejects(sweep(producer, { ...withNote, forbid: 'teardown' }), /^Error: [^\n]*forbid[^]*cannot drop[^]*FAILED/))
+
+test('an undecided sweep', async () => {
+  const options = { env: { KAFKA: '{brokers}', BEATS: '1' }, only: 'produce/after/disconnect/first', topics: ['orders'] }
+  await assert.rejects(sweep(producer, options), /^Error: [^\n]*UNDECIDED[^]*--allow wrong-count/)
+  assert.match(await sweep(producer, { ...options, allow: 'wrong-count' }), /PASSED/)
+})
 
 test('a baseline', async (t) => {
   t.mock.method(console, 'warn', () => {})

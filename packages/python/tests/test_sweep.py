@@ -42,6 +42,19 @@ def test_forbidden_note():
         sweep_with_note(forbid="teardown")
 
 
+def test_undecided():
+    one_more_after_a_fault = PRODUCER + """
+if os.environ["FENCEPOST_CELL"] != "none":
+    producer.produce("orders", "a heartbeat")
+    producer.flush()
+"""
+    program = [sys.executable, "-c", one_more_after_a_fault]
+    options = {"env": {"KAFKA": "{brokers}", "DEBUG": True}, "only": "produce/after/disconnect/first", "topics": ["orders"]}
+    with pytest.raises(AssertionError, match=r"(?s)^[^\n]*UNDECIDED.*--allow wrong-count"):
+        sweep(program, **options)
+    assert "PASSED" in sweep(program, allow="wrong-count", **options)
+
+
 LEDGER = """
 import json, os, sqlite3, sys
 from confluent_kafka import Consumer
@@ -64,7 +77,7 @@ while True:
 
 
 def test_note_of_a_bad_record_is_a_warning():
-    with pytest.warns(FencepostWarning, match=r"blocks its partition.*\(--forbid any-block\)"):
+    with pytest.warns(FencepostWarning, match=r"blocks its partition.*\(--forbid blocked\)"):
         sweep(
             [sys.executable, "-c", LEDGER, "{dir}/ledger.db"], input={"orders": [{"id": f"o-{n}"} for n in range(6)]},
             effects='sqlite3 -cmd ".timeout 5000" {dir}/ledger.db "select id from ledger"', only="empty-object",

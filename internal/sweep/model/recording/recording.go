@@ -188,6 +188,7 @@ type Survey struct {
 	Seed     uint64
 	Workload ended.Workload
 	Criteria verdict.Criteria `json:",omitzero"`
+	Counted  []string         `json:",omitempty"` // see ended.CountedTopics
 	Ordered  bool
 	Attached bool // the program is a test
 

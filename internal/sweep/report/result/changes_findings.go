@@ -140,7 +140,8 @@ func (r *Result) notesGone(earlier *Result) (names []string) {
 		}
 	}
 	for _, n := range earlier.Notes {
-		if !slices.ContainsFunc(r.Notes, func(now note.Note) bool { return now.Name == n.Name }) {
+		isStillNote := slices.Contains(note.Names, n.Name) // an earlier release has others, such as any-block
+		if isStillNote && !slices.ContainsFunc(r.Notes, func(now note.Note) bool { return now.Name == n.Name }) {
 			names = text.AppendNew(names, n.Name)
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/faults"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/note"
+	"github.com/fencepostmq/fencepost/internal/verdict"
 )
 
 // This file is the gate: it decides whether a sweep is FAILED, UNDECIDED or PASSED, from the problems and notes of its runs and from
@@ -15,13 +16,13 @@ import (
 // No other file assigns Breaks, IsOpen, Known, Unconfirmed or Forbidden.
 
 // A State is the result of a sweep in one word.
-type State string
+type State = verdict.Result
 
 // The states.
 const (
-	Passed    State = "passed"
-	Undecided State = "undecided" // something went wrong and no run proves whose fault it is, or nothing was tried
-	Failed    State = "failed"
+	Passed    = verdict.ResultPassed
+	Undecided = verdict.ResultUndecided // something went wrong and no run proves whose fault it is, or nothing was tried
+	Failed    = verdict.ResultFailed
 )
 
 // State returns the result of a sweep. One that has not run to its end has failed.
@@ -62,7 +63,7 @@ func (c *CellResult) count(found judge.Problem, isBlocked bool) Problem {
 	p := Problem{Problem: found}
 	p.knownAs = knownAs(p, c.Cell, c.policy.KnownBugs)
 	if p.IsWrong && p.Outcome != cell.CouldNotRun {
-		p.Doubt = cmp.Or(c.policy.Unproven, p.Unproven)
+		p.Doubt = cmp.Or(c.policy.Unproven, p.Unproven, faults.Of(c.Cell).Unproven)
 	}
 	state := c.stateOf(&p, isBlocked)
 	switch answer, by := c.policy.answer(c.subjectOf(&p, state)); {
@@ -90,9 +91,7 @@ func (c *CellResult) stateOf(p *Problem, isBlocked bool) State {
 		return Undecided
 	case p.IsWrong:
 		return Failed
-	case p.Outcome == cell.Stalled, p.Outcome == cell.Hung:
-		return Undecided
-	case p.Outcome != cell.Undecided:
+	case !p.Outcome.IsDoubt():
 		return Passed
 	case isBlocked, p.IsBehindBlock: // a block passes, and so does the work that it keeps the sweep from seeing
 		return Passed
@@ -108,6 +107,9 @@ var setAside = []cell.Outcome{cell.Blocked, cell.Moved, cell.GivenUp}
 // subjectOf returns what the values of --allow and --forbid are matched against.
 func (c *CellResult) subjectOf(p *Problem, state State) subject {
 	s := subject{cell: c.Cell, name: p.Outcome, wentWrong: state != Passed || slices.Contains(setAside, p.Outcome), isUnproven: p.Doubt != ""}
+	if p.Unproven != "" && faults.Of(c.Cell).Unproven != "" {
+		s.wentWrong = false // --forbid lag says that the order can happen, and not that the doubtful damage is real
+	}
 	for _, alias := range p.Aliases {
 		if alias.Allows {
 			s.aliases = append(s.aliases, alias.Outcome)

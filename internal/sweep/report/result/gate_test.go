@@ -64,7 +64,7 @@ func harmless(fault string, outcomes ...cell.Outcome) shown {
 
 var (
 	provedLoss   = shown{fault: cell.Kill, problems: []judge.Problem{{Outcome: cell.Lost, IsWrong: true}}}
-	unprovenLoss = shown{fault: cell.Lag, problems: []judge.Problem{{Outcome: cell.Lost, IsWrong: true, Unproven: "it may never overtake"}}}
+	unprovenLoss = shown{fault: cell.Lag, problems: []judge.Problem{{Outcome: cell.Lost, IsWrong: true}}}
 	stall        = harmless(cell.Fatal, cell.Stalled)
 	block        = shown{cell.EmptyObject, []judge.Problem{{Outcome: cell.Blocked}}, note.Blocked}
 	secondEffect = shown{fault: cell.Resent, note: note.Resent}
@@ -82,6 +82,9 @@ func TestState(t *testing.T) {
 		"an unproven loss": {unprovenLoss, map[string]State{
 			"": Undecided, "--forbid lag": Failed, "--forbid unproven": Failed, "--forbid lag=lost": Failed, "--forbid undecided": Undecided, "--forbid kill": Undecided,
 			"--allow lag": Passed, "--forbid lag --allow input/before/lag/first": Passed, "--forbid unproven --allow lag": Passed,
+		}},
+		"doubtful damage after a lag": {shown{fault: cell.Lag, problems: []judge.Problem{{Outcome: cell.WrongValue, IsWrong: true, Unproven: "it may be a history"}}}, map[string]State{
+			"--forbid lag": Undecided, "--forbid lag=unproven": Failed, "--forbid lag --allow lag=unproven": Passed,
 		}},
 		"a stall": {stall, map[string]State{
 			"": Undecided, "--allow stalled": Passed, "--forbid stalled": Failed, "--forbid fatal": Failed, "--forbid *": Failed, "--forbid stalled --allow fatal=stalled": Passed,
@@ -175,8 +178,8 @@ func concluded(t *testing.T, c CellResult, policy Policy) *Result {
 }
 
 func TestExperimentKeepsForbiddenFault(t *testing.T) {
-	c := CellResult{Cell: cell.New("produce", cell.Before, cell.Lag, cell.First, "")}
-	c.conclude([]judge.Problem{{Outcome: cell.Lost, IsWrong: true, Unproven: "it may never overtake", Finding: &compare.Finding{Kind: compare.Lost}}}, policyOf(t, "--forbid lag"))
+	c := CellResult{Cell: cell.New("input", cell.Before, cell.Lag, cell.First, "")}
+	c.conclude([]judge.Problem{{Outcome: cell.Lost, IsWrong: true, Finding: &compare.Finding{Kind: compare.Lost}}}, policyOf(t, "--forbid lag"))
 	c.Problems[0].BlameMemory(&cause.Cause{Text: "it was only in memory", Advice: "store it"})
 	c.rewriteReport()
 	if !c.Breaks || !c.Problems[0].Breaks || len(c.notes) > 0 || !strings.Contains(c.Report, "store it") {

@@ -3,11 +3,12 @@ package result
 import (
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/ended"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare/phrase"
-	"github.com/fencepostmq/fencepost/internal/sweep/judge"
+	"github.com/fencepostmq/fencepost/internal/sweep/faults"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/note"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
@@ -16,13 +17,10 @@ import (
 
 // migrate fills in what the report of an earlier release lacks. A name that has changed belongs here, too.
 func (r *Result) migrate() {
-	for n := range r.Cells {
-		c := &r.Cells[n]
-		c.Problems = append(c.Problems, r.repeatsInNotes(c)...)
-		wasNote := slices.ContainsFunc(r.Notes, func(n note.Note) bool { return n.Name == c.Fault && slices.Contains(notedFaults, n.Name) })
+	for _, c := range r.Cells {
 		for i := range c.Problems {
 			p := &c.Problems[i]
-			if wasNote && p.harm() != "" {
+			if r.wasOnlyNoted(p, c.Cell) {
 				p.markKnown()
 			}
 			if p.Outcome == cell.WrongValue && p.Direction == "" {
@@ -35,25 +33,12 @@ func (r *Result) migrate() {
 	}
 }
 
-// notedFaults are those whose damage an earlier report has as a note with the fault's name, and not as a bug.
-var notedFaults = []string{cell.Lag, "transaction-timeout"}
-
-// repeatedByClient matches the topic in the note that an earlier report has for a producer without idempotence in an application.
-var repeatedByClient = text.Regexp(`topic "(.+)" gets a record again, .*: a producer without idempotence resends it`)
-
-// repeatsInNotes returns those notes as the known bugs of the cell that has shown them.
-func (r *Result) repeatsInNotes(c *CellResult) (all []Problem) {
-	if c.Fault != cell.Disconnect || c.Request == "" {
-		return nil
+// wasOnlyNoted reports whether a report has a proved problem as a note with the name of its fault, such as transaction-timeout.
+func (r *Result) wasOnlyNoted(p *Problem, c cell.Cell) bool {
+	isItsNote := func(n note.Note) bool {
+		return n.Name == c.Fault && strings.HasPrefix(n.Text, string(p.Outcome)+" when ")
 	}
-	for _, n := range r.Notes {
-		if m := repeatedByClient().FindStringSubmatch(n.Text); m != nil {
-			p := Problem{Problem: judge.Problem{Outcome: cell.Duplicated, Sink: m[1]}}
-			p.markKnown()
-			all = append(all, p)
-		}
-	}
-	return all
+	return faults.Of(c).Unproven == "" && slices.ContainsFunc(r.Notes, isItsNote)
 }
 
 // wrongAmount matches the two amounts in the text of a wrong value.
@@ -74,9 +59,19 @@ func (f *Finding) mayHave(p *Problem, cell string) bool {
 	return f.IsBug() && f.Outcome == p.Outcome && slices.Contains(f.Cells, cell) && (len(f.Sinks) == 0 || slices.Contains(f.Sinks, p.Sink))
 }
 
-// allowedBy returns the allowances that follow from an earlier report. If that has no long outage for each topic,
-// a duplicate in its one outage covers those in other topics. A known bug would not, because a compared output is a part of a bug.
+// allowedBy returns the allowances that follow from an earlier report.
 func allowedBy(earlier *Result) []ended.Selector {
+	all := outagesAllowedBy(earlier)
+	isRepeatByClient := func(n note.Note) bool { return strings.Contains(n.Text, ": a producer without idempotence resends it") }
+	if slices.ContainsFunc(earlier.Notes, isRepeatByClient) { // it has that duplicate of an application only as a note
+		all = append(all, ended.Selector{Pattern: "produce/after/" + cell.Disconnect, Outcome: cell.Duplicated})
+	}
+	return all
+}
+
+// outagesAllowedBy is a part of allowedBy. If the report has no long outage for each topic,
+// a duplicate in its one outage covers those in other topics. A known bug would not, because a compared output is a part of a bug.
+func outagesAllowedBy(earlier *Result) []ended.Selector {
 	if slices.ContainsFunc(earlier.Cells, func(c CellResult) bool { return ended.IsTopicOutage(c.Cell) }) {
 		return nil
 	}

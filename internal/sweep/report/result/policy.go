@@ -77,12 +77,16 @@ func (s subject) matchedBy(selector ended.Selector) precision {
 	switch {
 	case selector.Names(s.cell, s.name):
 		return byName
-	case s.isUnproven && selector.Names(s.cell, cell.Unproven):
+	case s.isUnprovenFor(selector):
 		return byCell // so that --forbid unproven leaves the allowed cells alone
 	case s.cell != (cell.Cell{}) && selector.Outcome == "" && s.cell.Matches(selector.Pattern):
 		return byCell
 	}
 	return noMatch
+}
+
+func (s subject) isUnprovenFor(selector ended.Selector) bool {
+	return s.isUnproven && selector.Names(s.cell, cell.Unproven)
 }
 
 func (s subject) allowedBy(selector ended.Selector) precision {
@@ -95,7 +99,7 @@ func (s subject) allowedBy(selector ended.Selector) precision {
 func (s subject) forbiddenBy(selector ended.Selector) precision {
 	match := s.matchedBy(selector)
 	switch {
-	case match == byCell && !s.wentWrong:
+	case match == byCell && !s.wentWrong && !s.isUnprovenFor(selector):
 		return noMatch
 	case match == byName && s.isExempt && selector.Outcome == "":
 		return noMatch

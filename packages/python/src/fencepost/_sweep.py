@@ -18,6 +18,9 @@ from fencepost._records import encode
 # Keywords that are keys of a scenario, and their flags.
 FLAGS = {"topics": "topic", "faults": "fault"}
 
+# The exit codes for FAILED and UNDECIDED.
+NOT_PASSED = (1, 3)
+
 # Keywords whose numbers are seconds.
 DURATIONS = {"timeout", "delay", "outage", "wait"}
 
@@ -35,7 +38,8 @@ def sweep(
     flags: Iterable[str] = (),
     **options: object,
 ) -> str:
-    """Runs a program once for each kind of fault, and raises an AssertionError with the report if one breaks it. Returns the report.
+    """Runs a program once for each kind of fault, and raises an AssertionError with the report if it is FAILED or UNDECIDED.
+    Otherwise it returns the report.
 
     `input` has for each topic a file, a folder, or values as in Fencepost.write. `effects` is a command line that prints one line for each
     effect outside Kafka. `expect` is "exactly-once" or "at-least-once". Every other flag of `fencepost sweep` is a keyword, too:
@@ -57,14 +61,14 @@ def sweep(
         notes = json.loads(result_file.read_bytes()).get("notes") if code == 0 else None
     finally:
         result_file.unlink(missing_ok=True)
-        if code != 1 or not any(folder.iterdir()):  # otherwise the report has commands that need the files
+        if code not in NOT_PASSED or not any(folder.iterdir()):  # otherwise the report has commands that need the files
             shutil.rmtree(folder)
     for note in notes or []:
         text = f"{note['text']} (--forbid {note['name']})"
         warnings.warn(text, fencepost.FencepostWarning, stacklevel=2)
     if code == 0:
         return report
-    if code == 1:
+    if code in NOT_PASSED:
         raise AssertionError(report or errors)
     raise fencepost.FencepostError(errors.strip() or f"fencepost sweep ended with exit code {code}")
 

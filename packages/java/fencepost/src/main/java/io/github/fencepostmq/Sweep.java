@@ -202,9 +202,14 @@ public final class Sweep {
     return flags("--given-up=" + name);
   }
 
-  /** Makes a note fail the sweep, such as {@code blocked}. */
-  public Sweep forbid(String note) {
-    return flags("--forbid=" + note);
+  /** Lets something go wrong: cells, an outcome or a note, or both, as in {@code kill=duplicated}. */
+  public Sweep allow(String what) {
+    return flags("--allow=" + what);
+  }
+
+  /** Makes something fail the sweep, such as {@code blocked}. It is written as for {@link #allow}. */
+  public Sweep forbid(String what) {
+    return flags("--forbid=" + what);
   }
 
   /** Compares with the JSON report of an earlier sweep, so that only new bugs fail. */
@@ -249,7 +254,7 @@ public final class Sweep {
   }
 
   /**
-   * Runs the sweep, and throws an AssertionError with the report if a fault breaks the program. Returns the report. A note is logged
+   * Runs the sweep, and throws an AssertionError with the report if it is FAILED or UNDECIDED. Returns the report. A note is logged
    * as a warning.
    */
   public String run() {
@@ -313,7 +318,7 @@ public final class Sweep {
     CompletableFuture<String> errors = read(process.getErrorStream());
     try {
       int code = process.waitFor();
-      if (code == 1) {
+      if (code == 1 || code == 3) { // FAILED or UNDECIDED
         throw new AssertionError(report.join().isEmpty() ? errors.join() : report.join());
       } else if (code != 0) {
         throw new IllegalArgumentException(errors.join().isBlank() ? "fencepost sweep ended with exit code " + code : Binary.locate(errors.join().strip()));

@@ -24,6 +24,9 @@ class SweepTest {
       Map<String, Object> config = Map.of("bootstrap.servers", System.getenv("KAFKA"));
       try (var producer = new KafkaProducer<>(config, new StringSerializer(), new StringSerializer())) {
         producer.send(new ProducerRecord<>(args[0], "o-1", "an order")).get();
+        if (args.length > 1 && !System.getenv("FENCEPOST_CELL").equals("none")) {
+          producer.send(new ProducerRecord<>(args[0], args[1])).get();
+        }
       }
     }
   }
@@ -47,6 +50,14 @@ class SweepTest {
     }
     assertEquals(1, logged.size(), logged.toString());
     assertTrue(logged.get(0).matches("WARNING .*cannot drop.*\\(--forbid teardown\\)"), logged.get(0));
+  }
+
+  @Test
+  void undecided() {
+    Sweep sweep = Sweep.of(Producer.class, "orders", "a heartbeat").env("KAFKA", "{brokers}").flags("--only=produce/after/disconnect/first", "--topic=orders");
+    String report = assertThrows(AssertionError.class, sweep::run).getMessage();
+    assertTrue(report.matches("(?s)[^\n]*UNDECIDED.*--allow wrong-count.*"), report);
+    assertTrue(sweep.allow("wrong-count").run().contains("PASSED"));
   }
 
   @Test
