@@ -383,7 +383,11 @@ func TestGroupChaos(t *testing.T) {
 			if err := group.checkCommitted(commandtest.Context(t), expectedEndOffsets(records)); err != nil {
 				t.Errorf("after all members left: %v", err)
 			}
-			group.CheckExactlyOnce(t, chaosTopic)
+			// A member that is killed leaves records to be read again, so only the findings count.
+			v, err := group.Verdict(t.Context(), fencepost.Query{Topics: []string{chaosTopic}, Wait: fencepost.DefaultVerdictWait, Final: true, Expect: "at-least-once"})
+			if err != nil || v.State != fencepost.ExactlyOnce || !v.Stored() {
+				t.Errorf("error %v, verdict:\n%s", err, v)
+			}
 			group.checkFired()
 		})
 	}

@@ -2,6 +2,7 @@ package integration
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -103,12 +104,29 @@ func (b *testBroker) committedKeys(t *testing.T, topic string) string {
 // final verdict with what the test expects.
 func (b *testBroker) checkLogAndVerdict(t *testing.T, log string, findings ...string) {
 	t.Helper()
+	b.checkLogAndState(t, log, fencepost.ExactlyOnce, findings)
+}
+
+// checkLogAndDoubt is checkLogAndVerdict for a run that is undecided if it has no findings.
+func (b *testBroker) checkLogAndDoubt(t *testing.T, log string, findings ...string) {
+	t.Helper()
+	b.checkLogAndState(t, log, fencepost.Undecided, findings)
+}
+
+// checkLogAndState wants a state unless there are findings.
+func (b *testBroker) checkLogAndState(t *testing.T, log string, state verdict.State, findings []string) {
+	t.Helper()
+	if slices.ContainsFunc(findings, func(f string) bool { return !strings.HasPrefix(f, string(verdict.ProbablyDuplicated)) }) {
+		state = fencepost.NotExactlyOnce
+	} else if len(findings) > 0 {
+		state = fencepost.Undecided
+	}
 	v := b.finalVerdict(t, "orders")
 	if got := b.committedKeys(t, "orders"); got != log {
 		t.Errorf("the log has %q, want %q", got, log)
 	}
 	got, want := formatFindings(v), strings.Join(findings, "\n")
-	if got != want || (v.State == fencepost.ExactlyOnce) != (want == "") {
+	if got != want || v.State != state {
 		t.Errorf("verdict %s, findings:\n%s\nwant:\n%s\n%s", v.State, got, want, v)
 	}
 }

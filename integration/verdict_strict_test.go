@@ -21,7 +21,7 @@ func TestVerdictStrict(t *testing.T) {
 		options               []fencepost.Option
 		want                  bool
 	}{
-		{name: "by default a doubt passes", want: true},
+		{name: "a doubt without a fault is excused", want: true},
 		{name: "option", options: []fencepost.Option{fencepost.Strict()}},
 		{name: "parameter", query: "&strict=true"},
 		{name: "scenario", scenario: "topics: [orders]\nstrict: true"},

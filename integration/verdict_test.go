@@ -90,7 +90,7 @@ func TestVerdictEqualRecords(t *testing.T) {
 			t.Fatal(err)
 		}
 		client.Close()
-		b.checkLogAndVerdict(t, "tick tick tick")
+		b.checkLogAndDoubt(t, "tick tick tick")
 	})
 	t.Run("of two clients in the same millisecond", func(t *testing.T) {
 		t.Parallel()
@@ -121,7 +121,7 @@ func TestVerdictEqualRecords(t *testing.T) {
 			t.Parallel()
 			b := startBroker(t, fencepost.Topic("orders", 1), fencepost.Fault(tt.fault))
 			b.runKcat(t, strings.Fields(ticks), append(tt.settings, singleRecordBatches...)...)
-			b.checkLogAndVerdict(t, tt.log, tt.findings...)
+			b.checkLogAndDoubt(t, tt.log, tt.findings...)
 		})
 	}
 }

@@ -80,7 +80,7 @@ func TestVerdictTransaction(t *testing.T) {
 			t.Fatalf("transaction: %v, %v", produced, ended)
 		}
 		client.Close()
-		b.checkLogAndVerdict(t, "")
+		b.checkLogAndDoubt(t, "")
 		if v := b.finalVerdict(t, "orders"); !strings.Contains(v.String(), "2 records were aborted after an error, and no equal ones were committed later") {
 			t.Error(v)
 		}
@@ -258,7 +258,7 @@ func TestVerdictAbortAndRetry(t *testing.T) {
 				}
 			}
 			client.Close()
-			b.checkLogAndVerdict(t, tt.log, tt.findings...)
+			b.checkLogAndDoubt(t, tt.log, tt.findings...)
 		})
 	}
 }

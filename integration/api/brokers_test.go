@@ -366,6 +366,7 @@ func TestClusterInVerdict(t *testing.T) {
 // TestFaultOnNode writes to three partitions, each with another leader.
 func TestFaultOnNode(t *testing.T) {
 	b := fencepost.RunT(t, fencepost.Brokers(3), fencepost.Topic("orders", 3), fencepost.Fault("disconnect after produce node=2 attempt=1 times=all"))
+	b.Expect("orders", 3)
 	cl := newClient(t, b, kgo.RecordPartitioner(kgo.ManualPartitioner()))
 	for partition := range int32(3) {
 		if err := cl.ProduceSync(t.Context(), &kgo.Record{Partition: partition, Value: []byte("order")}).FirstErr(); err != nil {

@@ -48,7 +48,7 @@ func TestObserveLostBatch(t *testing.T) {
 	b := fencepost.RunT(t, fencepost.Topic("orders", 1), fencepost.Brokers(2),
 		fencepost.Fault("crash lose after produce"), fencepost.Fault("observe after produce name=writes"))
 	produce(t, newClient(t, b, kgo.DisableIdempotentWrite(), kgo.RequiredAcks(kgo.LeaderAck())), 0, 1)
-	wantCounts(t, b, map[string]int{"writes": 1})
+	wantCounts(t, meanDamage(t, b), map[string]int{"writes": 1})
 }
 
 func TestObserveRetries(t *testing.T) {

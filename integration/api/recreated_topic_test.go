@@ -17,7 +17,7 @@ func TestUpstreamTopicCreatedAgain(t *testing.T) {
 	for _, name := range []string{"through the gateway", "by another client of the cluster"} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			cluster := fencepost.RunT(t, fencepost.Topic("orders", 1))
+			cluster := meanDamage(t, fencepost.RunT(t, fencepost.Topic("orders", 1)))
 			gateway := fencepost.RunT(t, fencepost.Upstream(cluster.Addr()))
 			by := gateway
 			if name != "through the gateway" {

@@ -3,6 +3,7 @@ package api
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"io"
 	"net"
 	"strings"
@@ -42,8 +43,8 @@ func TestUpstreamLargeLog(t *testing.T) {
 				written = gateway
 			}
 			writer := newClient(t, written, kgo.ProducerBatchCompression(kgo.NoCompression()))
-			for range records {
-				if err := writer.ProduceSync(t.Context(), kgo.StringRecord(strings.Repeat("x", size))).FirstErr(); err != nil {
+			for i := range records {
+				if err := writer.ProduceSync(t.Context(), kgo.KeyStringRecord(fmt.Sprint("large-", i), strings.Repeat("x", size))).FirstErr(); err != nil {
 					t.Fatal(err)
 				}
 			}

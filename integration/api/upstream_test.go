@@ -112,7 +112,7 @@ func TestUpstreamWithoutResponse(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
-			cluster := fencepost.RunT(t, fencepost.Topic("orders", 1), fencepost.Fault(tt.fault))
+			cluster := meanDamage(t, fencepost.RunT(t, fencepost.Topic("orders", 1), fencepost.Fault(tt.fault)))
 			gateway := fencepost.RunT(t, fencepost.Upstream(cluster.Addr()))
 			client := newClient(t, gateway, tt.client...)
 			record := kgo.KeyStringRecord("o-0", "order 0")
@@ -132,8 +132,8 @@ func TestUpstreamWithoutResponse(t *testing.T) {
 		})
 	}
 	t.Run("the log cannot be read", func(t *testing.T) {
-		cluster := fencepost.RunT(t, fencepost.Topic("orders", 1), fencepost.Fault("disconnect after produce"),
-			fencepost.Fault("error TOPIC_AUTHORIZATION_FAILED before fetch times=all"))
+		cluster := meanDamage(t, fencepost.RunT(t, fencepost.Topic("orders", 1), fencepost.Fault("disconnect after produce"),
+			fencepost.Fault("error TOPIC_AUTHORIZATION_FAILED before fetch times=all")))
 		gateway := fencepost.RunT(t, fencepost.Upstream(cluster.Addr()))
 		client := newClient(t, gateway, nonidempotent...)
 		produce(t, client, 0, 1)
@@ -239,7 +239,7 @@ func TestUpstreamInFlight(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			cluster := fencepost.RunT(t, fencepost.Topic("orders", 1), fencepost.Fault("disconnect after produce every=9 times=all"))
+			cluster := meanDamage(t, fencepost.RunT(t, fencepost.Topic("orders", 1), fencepost.Fault("disconnect after produce every=9 times=all")))
 			gateway := fencepost.RunT(t, fencepost.Upstream(cluster.Addr()))
 			client := newClient(t, gateway, append(options, kgo.ProducerBatchMaxBytes(1024))...)
 			for i := range records {

@@ -49,7 +49,7 @@ func TestData(t *testing.T) {
 		b := startAtFixedPort(t, flags...)
 		b.killAfterAppend(b.client(kgo.DisableIdempotentWrite()), flags...)
 		b.want("topics", 0, "orders  1 partition, 4 records\n")
-		b.want("verdict", 0, `doubt  1 record equals one from before the broker's restart: on purpose, or written twice? (value "second")`)
+		b.want("verdict", 3, `doubt  1 record equals one from before the broker's restart: on purpose, or written twice? (value "second")`)
 		b.want("verdict --strict", 1, "before the broker's restart")
 	})
 	t.Run("a schema keeps its id", func(t *testing.T) {

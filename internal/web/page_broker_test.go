@@ -281,7 +281,7 @@ func testGroupsAndDoubts(p *page) {
 
 	p.shows("#verdict.warn #headline", "? orders is exactly once, with 1 doubt")
 	p.Await(`document.querySelector("#open-topics .doubt").innerText.includes('9 records were sent to group "billing" twice')`)
-	p.shows("#open-topics .doubt .hint", "decided by --identity or --records for its output")
+	p.shows("#open-topics .doubt .hint", "decided by --expect at-least-once if duplicates are harmless, or --input with --effects, to compare what the program has done")
 	p.CheckLayout("groups")
 
 	p.click(`#groups [data-partition="1"]`)

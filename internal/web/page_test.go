@@ -155,8 +155,8 @@ func testDoubt(t *testing.T, b *browser) {
 	for range 2 {
 		h.produce(batch{topic: "orders", records: 1})
 	}
-	b.await(headline + `.startsWith("? orders is exactly once, with ")`)
-	b.await(`[...document.querySelectorAll(".doubt")].some((p) => p.innerText.includes("equals an earlier one") && p.innerText.includes("decided by --identity"))`)
+	b.await(headline + `.startsWith("? orders is undecided")`)
+	b.await(`[...document.querySelectorAll(".doubt")].some((p) => p.innerText.includes("equals an earlier one") && p.innerText.includes("decided by --records"))`)
 	checkConsole(t, b)
 }
 

@@ -12,7 +12,7 @@ export interface Scenario {
   identity?: string | string[]
   /** With `at-least-once`, duplicates do not fail. With `nothing`, withFencepost does not check at the end of the test. */
   expect?: 'exactly-once' | 'at-least-once' | 'nothing'
-  /** Whether a doubt fails the check. Otherwise it is a warning. */
+  /** Whether an excused doubt fails the check, too. Otherwise it is a warning. */
   strict?: boolean
   /** Topics that are not judged, such as `*-changelog`. */
   ignore?: string | string[]

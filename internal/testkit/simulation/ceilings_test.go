@@ -63,7 +63,7 @@ var rateCeilings = []struct {
 	percent float64
 }{
 	{damagedRun, verdict.ResultPassed, 1},
-	{correctRun, verdict.ResultFailed, 100},
+	{correctRun, verdict.ResultFailed, 0.35},
 }
 
 // checkRates checks rateCeilings. A short run may have twice the rate and one run more, as in ceiling.

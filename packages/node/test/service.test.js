@@ -75,6 +75,7 @@ test('a doubt', async (t) => {
   await withFencepost({ topics: ['orders'] }, twice)()
   assert.match(warn.mock.calls.map((call) => call.arguments[0]).join(), /orders: 1 record equals an earlier one.*decided by/)
   await assert.rejects(withFencepost({ topics: ['orders'], strict: true }, twice)(), /strict/)
+  await assert.rejects(withFencepost({ topics: ['orders'], faults: ['delay 1ms before metadata'] }, twice)(), /expect: 'at-least-once'.*UNDECIDED/s)
 })
 
 test('a sweep that cannot run', () => assert.rejects(

@@ -84,6 +84,12 @@ def test_at_least_once():
         produce(broker)
 
 
+def test_undecided():
+    with pytest.raises(AssertionError, match=r'(?s)expect="at-least-once".*UNDECIDED'), run("disconnect after produce", topics=["orders"]) as broker:
+        produce(broker, **{"enable.idempotence": True})
+        produce(broker)
+
+
 def test_doubt():
     with pytest.warns(FencepostWarning, match="orders: 1 record equals an earlier one.*decided by"), run(topics=["orders"]) as broker:
         produce(broker)

@@ -103,7 +103,7 @@ class Fencepost:
     def check(self, wait: float = 5) -> None:
         """Raises an AssertionError unless every record was written exactly once and every fault rule has fired.
 
-        A client may take `wait` seconds to send a record again. A doubt is a FencepostWarning. Under a sweep it does nothing,
+        A client may take `wait` seconds to send a record again. UNDECIDED fails, and an excused doubt is a FencepostWarning. Under a sweep it does nothing,
         because the sweep judges the run.
         """
         __tracebackhide__ = True

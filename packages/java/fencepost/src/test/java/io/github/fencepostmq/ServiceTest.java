@@ -142,6 +142,14 @@ class ServiceTest {
   }
 
   @Test
+  @Scenario(topics = "orders", faults = "disconnect after produce")
+  void undecided() throws Exception {
+    Orders.place(kafka, true);
+    Orders.place(kafka, true);
+    assertFails(AssertionError.class, "UNDECIDED", kafka::check);
+  }
+
+  @Test
   @Scenario(topics = "orders", strict = true)
   void strict() throws Exception {
     Orders.place(kafka, true);
