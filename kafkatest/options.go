@@ -185,7 +185,7 @@ func ExpectRecords(topic string, n uint64) Option {
 const DefaultVerdictWait = server.DefaultVerdictWait
 
 // VerdictWait sets how long CheckExactlyOnce waits for pending records, which a client may still send again.
-// Then it reports them as missing or unconfirmed.
+// Then it reports them as missing or unconfirmed, or as UNDECIDED if their client still waits for a dropped response.
 func VerdictWait(d time.Duration) Option {
 	return func(c *server.Config) error { c.VerdictWait = d; return nil }
 }

@@ -5,6 +5,8 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/verdict"
@@ -51,6 +53,32 @@ func TestCheckUndecided(t *testing.T) {
 					t.Errorf("want %s in:\n%s", want, got)
 				}
 			}
+		})
+	}
+}
+
+// TestCheckWhileClientWaits checks a test whose producer has not got the acknowledgement of its record.
+func TestCheckWhileClientWaits(t *testing.T) {
+	const rule = "drop after produce"
+	for want, hasGivenUp := range map[string]bool{"UNDECIDED": false, "unconfirmed": true} {
+		t.Run(want, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				b := fencepost.RunT(t, fencepost.InMemory(), fencepost.Topic("orders", 1), fencepost.Fault(rule))
+				client := newClient(t, b, kgo.Dialer(b.Dial), kgo.ProduceRequestTimeout(time.Minute))
+				client.Produce(t.Context(), kgo.StringRecord("order"), nil)
+				if err := b.WaitFired(t.Context(), rule, 1); err != nil {
+					t.Fatal(err)
+				}
+				if hasGivenUp {
+					client.Close()
+				}
+				var checked fakeT
+				b.CheckExactlyOnce(&checked)
+				got := strings.Join(checked.errors, "\n")
+				if !strings.Contains(got, want) || strings.Contains(got, "exactly once") != hasGivenUp {
+					t.Errorf("want %s, got:\n%s", want, got)
+				}
+			})
 		})
 	}
 }

@@ -91,7 +91,8 @@ func New(c *Config) (_ *Server, err error) {
 	s.Journal = journal.New(handler, journal.Options{
 		Seed: c.Seed, Criteria: c.Criteria, Ordered: c.Ordered, Shared: s.Backend.IsReal(), SeesMarkers: !s.Backend.IsReal(), RetryTimeout: c.Settle,
 		Finish: s.Finish, TopicName: s.Backend.TopicName, Retention: s.Backend.Retention, Warn: func(sentence string) { c.Log.Warn(sentence) },
-		MayHaveRestarted: !s.Backend.IsReal() && !c.Counts, // a sweep, which counts, starts its program after the broker
+		IsResponseAwaited: s.Faults.IsResponseAwaited,
+		MayHaveRestarted:  !s.Backend.IsReal() && !c.Counts, // a sweep, which counts, starts its program after the broker
 	})
 	for topic, records := range c.Expected {
 		s.Journal.Expect(topic, records)

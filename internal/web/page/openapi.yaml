@@ -46,6 +46,7 @@ paths:
           in: query
           description: |
             All clients have ended, so records that are still pending after the wait are findings.
+            If a client still waits for a dropped response after the wait, the result is undecided.
             Without a wait, the broker first handles the last requests of these clients.
           schema: {type: boolean, default: false}
         - name: test
