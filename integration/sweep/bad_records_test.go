@@ -23,12 +23,12 @@ func TestDependencyBadRecords(t *testing.T) {
 		code       int
 		says       []string
 	}{
-		{"right", tier.EndToEnd, "", "--only unstorable --only empty-object --forbid any-block", 0, []string{"lost or duplicated under 2 faults"}},
+		{"right", tier.EndToEnd, "", "--only unstorable --only empty-object --forbid blocked", 0, []string{"lost or duplicated under 2 faults"}},
 		{"a poll is dropped without a commit", tier.EndToEnd, "drops-poll", "--only unstorable", 1, []string{"drops good records together with a bad one"}},
-		{"a forbidden block", tier.EndToEnd, "exits-if-rejected", "--only unstorable --forbid any-block", 1, []string{
-			"--- Forbidden: ", `id="zq\u0000zq"`, "at DATABASE_URL got ", "its log: ", "repeat with: fencepost sweep --only input/before/unstorable/first --forbid any-block",
+		{"a forbidden block", tier.EndToEnd, "exits-if-rejected", "--only unstorable --forbid blocked", 1, []string{
+			"--- Forbidden: ", `id="zq\u0000zq"`, "at DATABASE_URL got ", "its log: ", "repeat with: fencepost sweep --only input/before/unstorable/first --forbid blocked",
 		}},
-		{"blocked keeps its cells", tier.Full, "exits-if-incomplete", "--only empty-object --forbid blocked", 0, []string{"a partition blocked by one record", "--forbid any-block"}},
+		{"a block passes", tier.Full, "exits-if-incomplete", "--only empty-object", 0, []string{"a partition blocked by one record", "--forbid blocked"}},
 		{"garbage is allowed", tier.Full, "drops-poll", "--only unstorable --allow garbage", 0, []string{"1 fault lost records"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -100,7 +100,7 @@ func TestDependencyCopyIsNotRejected(t *testing.T) {
 
 func TestDependencyHugeNumbers(t *testing.T) {
 	t.Parallel()
-	const offer = "(use --only '*' --only huge-numbers --forbid huge-numbers)"
+	const offer = "(use --only '*' --only huge-numbers)"
 	for _, c := range []struct {
 		name, design, flags string
 		tier                tier.Tier
@@ -108,7 +108,7 @@ func TestDependencyHugeNumbers(t *testing.T) {
 		code                int
 		says, lacks         string
 	}{
-		{"it only warns", "freezes", "--only huge-numbers --strict --forbid differs", tier.EndToEnd, bookings, 0, "(to fail for this: --forbid huge-numbers)", offer},
+		{"damage is unproven", "freezes", "--only huge-numbers --strict --forbid differs", tier.EndToEnd, bookings, 3, "sweep --forbid huge-numbers=unproven", offer},
 		{"it is forbidden", "freezes", "--only input/before --forbid huge-numbers", tier.Full, bookings, 1, "/first --forbid huge-numbers", offer},
 		{"a text can change", "freezes", "--only unstorable", tier.Full, bookings, 0, "PASSED", "huge-numbers"},
 		{"no text can change", "meter", "--only unstorable", tier.EndToEnd, func(t *testing.T) string {

@@ -160,18 +160,24 @@ func TestConfineOtherServers(t *testing.T) {
 		r, code := sweepScript(t, call+`; redis-cli -u "$CACHE" incr starts`+thenServe, "--env", "CACHE="+cache, "--may-connect", strings.Replace(address, ".2:", ".1:", 1))
 		wantNote(t, r, refused+address+", an HTTP server; to allow it, add --may-connect "+address)
 		wantNote(t, r, "probably Redis; to give each run a copy, add --dependency 'CACHE=")
-		wantFinding(t, r, cell.Duplicated)
+		wantUnproven(t, r, "offset_commit/before/kill/first", cell.Duplicated, "even without faults the sweep has "+refused)
 		wantMatches(t, strings.Join(r.Untested, "\n"), "has not reached Redis")
-		if code != 1 || calls.Load() != 0 || slices.ContainsFunc(r.Notes, note.Note.IsAboutRealData) {
+		if code != 3 || calls.Load() != 0 || slices.ContainsFunc(r.Notes, note.Note.IsAboutRealData) {
 			t.Errorf("exit code %d, %d calls, and the notes %v", code, calls.Load(), r.Notes)
 		}
+	})
+	t.Run("no database", func(t *testing.T) {
+		t.Parallel()
+		_, call, _ := startStub(t)
+		r, _ := sweepScript(t, call+thenServe)
+		wantFinding(t, r, cell.Duplicated)
 	})
 	t.Run("only after a fault", func(t *testing.T) {
 		t.Parallel()
 		address, call, _ := startStub(t)
 		script := `[ "$FENCEPOST_CELL" = none ] || ` + call + thenServe
 		r, code := sweepScript(t, script)
-		if code != 0 || r.Cells[0].Outcome != cell.Undecided || !strings.Contains(r.Findings[0].Advice, "--may-connect "+address) {
+		if code != 3 || r.Cells[0].Outcome != cell.Undecided || !strings.Contains(r.Findings[0].Advice, "--may-connect "+address) {
 			t.Errorf("exit code %d: %+v", code, r.Findings)
 		}
 		r, _ = sweepScript(t, script, "--may-connect", address)

@@ -17,7 +17,8 @@ import (
 
 // correctPrograms are correct but unusual. Each must pass a whole sweep, so that every new cell meets it.
 //
-// A program never leaves this list, because it stands for users whose sweep passes. It gets a new flag only as a step of an upgrade.
+// A program never leaves this list, because it stands for users whose sweep passes. None may be FAILED.
+// One that is UNDECIDED has the --allow that its report advises.
 var correctPrograms = []struct {
 	name    string
 	tier    tier.Tier
@@ -64,7 +65,7 @@ var correctPrograms = []struct {
 		sweepWhole(t, "sequence", bookings(t), withTables(t, "thresholds.sql"))
 	}},
 	{"seats", tier.Full, "it builds a row for each seat, so a huge number takes all its memory", func(t *testing.T) {
-		sweepWhole(t, "seats", bookings(t), withTables(t, "thresholds.sql"), "--forbid=any-block")
+		sweepWhole(t, "seats", bookings(t), withTables(t, "thresholds.sql"), "--forbid=blocked")
 	}},
 	{"prices", tier.Full, "its ids are numbers and it stores no text, so the copy of an old record brings an old price back", func(t *testing.T) {
 		sweepWhole(t, "prices", prices(t), withTables(t, "thresholds.sql"), "--expect=at-least-once")

@@ -63,7 +63,7 @@ func TestDefaultLoops(t *testing.T) {
 			producer := plainProducers[client]
 			program := append(producer.build(t, producer.safe), "resends")
 			r := sweepCommand(t, nil, []string{"--topic", "orders", "--only", "long-outage"}, program)
-			if r.Broken > 0 || r.TestWith == "" {
+			if !r.Passed() || r.TestWith == "" {
 				t.Fatalf("%d cells break, and the command is %q; want a pass with a command", r.Broken, r.TestWith)
 			}
 			path := "PATH=" + filepath.Dir(commandtest.Path(t)) + ":" + os.Getenv("PATH")

@@ -3,7 +3,6 @@
 package sweep_test
 
 import (
-	"encoding/json"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -75,9 +74,7 @@ func sweepH2Recipe(t *testing.T, pg *servertest.Postgres, env []string, flags ..
 	script := prelude + strings.ReplaceAll(recipe[1], address, database)
 	p := commandtest.Start(t, env, "", "sh", "-c", script, "sh", dir, commandtest.Path(t), strings.Join(flags, " "))
 	<-p.Ended
-	if err := json.Unmarshal([]byte(readFile(t, filepath.Join(dir, "report.json"))), &r); err != nil || p.Wait(t) != min(1, r.Broken) {
-		t.Fatalf("exit code %d with %d broken cells: %v", p.Wait(t), r.Broken, err)
-	}
+	r = readReport(t, readFile(t, filepath.Join(dir, "report.json")), p.Wait(t))
 	return r
 }
 

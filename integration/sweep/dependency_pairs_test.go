@@ -44,13 +44,38 @@ func sweepProcess(t *testing.T, env, flags, command []string) (r result.Result, 
 	args := slices.Concat([]string{"sweep", "--output", "json"}, flags, command)
 	p = commandtest.Start(t, env, "", commandtest.Path(t), args...)
 	<-p.Ended
-	if err := json.Unmarshal([]byte(p.Stdout.String()), &r); err != nil || p.Wait(t) != min(1, r.Broken) {
-		t.Fatalf("exit code %d with %d broken cells: %v", p.Wait(t), r.Broken, err)
-	}
+	r = readReport(t, p.Stdout.String(), p.Wait(t))
 	if strings.Contains(p.Stdout.String()+p.Stderr.String(), "s3cret") {
 		t.Error("the output has the password")
 	}
 	return r, p
+}
+
+// readReport returns a JSON report, and fails unless the exit code belongs to its result.
+func readReport(t *testing.T, report string, code int) (r result.Result) {
+	t.Helper()
+	if err := json.Unmarshal([]byte(report), &r); err != nil {
+		t.Fatalf("exit code %d: %v", code, err)
+	}
+	want := 0
+	if r.Broken > 0 {
+		want = 1
+	} else if r.Question != nil {
+		want = 3
+		t.Log("undecided:", r.Question.Values)
+	}
+	if code != want {
+		t.Fatalf("exit code %d, want %d; %d cells break", code, want, r.Broken)
+	}
+	return r
+}
+
+// wantState fails unless a sweep has a result.
+func wantState(t *testing.T, r result.Result, want result.State) {
+	t.Helper()
+	if r.State() != want {
+		t.Errorf("the sweep is %s, want %s; %d cells break, and the notes are %v", r.State(), want, r.Broken, r.Notes)
+	}
 }
 
 // wantFinding fails unless a finding has an outcome and, in its text, the words.

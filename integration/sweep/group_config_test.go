@@ -23,7 +23,7 @@ func TestGroupConfigFlag(t *testing.T) {
 	})
 	t.Run("a sweep", func(t *testing.T) {
 		t.Parallel()
-		if r := sweepService(t, nil, "queue", "", earliest, "--only", "backlog"); len(r.Cells) != 1 || r.Broken != 0 {
+		if r := sweepService(t, nil, "queue", "", earliest, "--only", "backlog"); len(r.Cells) != 1 || !r.Passed() {
 			t.Errorf("%d of %d cells break, want 0 of 1", r.Broken, len(r.Cells))
 		}
 	})

@@ -38,7 +38,7 @@ func TestLongOutage(t *testing.T) {
 				if want := []cell.Outcome{c.before, c.after}; !slices.Equal(outcomes, want) || hasUntried(r.NotTried, "gives up") {
 					t.Errorf("got %q, want %q; not tried: %v", outcomes, want, r.NotTried)
 				}
-				if c.advice == "" && r.Broken > 0 || c.advice != "" && (r.Broken != 1 || !strings.Contains(r.Findings[0].Advice, c.advice)) {
+				if c.advice == "" && !r.Passed() || c.advice != "" && (r.Broken != 1 || !strings.Contains(r.Findings[0].Advice, c.advice)) {
 					t.Errorf("%d cells break with %+v, want the advice %q", r.Broken, r.Findings, c.advice)
 				}
 			})

@@ -64,7 +64,7 @@ func TestKillThatHits(t *testing.T) {
 	t.Run("setup starts another reader of the input", func(t *testing.T) {
 		t.Parallel()
 		setup := service(t, "", "")[1] + " watcher {dir} &"
-		if r := sweepService(t, nil, "ledger", "", append([]string{"--setup", setup}, kills...)...); r.Broken != 0 || len(r.Cells) != 3 {
+		if r := sweepService(t, nil, "ledger", "", append([]string{"--setup", setup}, kills...)...); !r.Passed() || len(r.Cells) != 3 {
 			t.Errorf("%d of %d cells break", r.Broken, len(r.Cells))
 		}
 	})
@@ -87,7 +87,7 @@ func TestKillThatHits(t *testing.T) {
 		const signal = `pid=$(cat {dir}/pid-{instance}); if [ {signal} != KILL ]; then kill -s {signal} $pid; else echo $pid > {dir}/doomed; kill -s STOP $pid; fi`
 		const setup = `(while sleep 0.1; do if [ -s {dir}/doomed ]; then pid=$(cat {dir}/doomed); rm {dir}/doomed; sleep 3; kill -s KILL $pid; fi; done) &`
 		flags := slices.Concat(startDaemon(t), kills, []string{"--signal", signal, "--setup", setup})
-		if r := sweepService(t, nil, "client", "", flags...); r.Broken != 0 || len(r.Cells) != 3 {
+		if r := sweepService(t, nil, "client", "", flags...); !r.Passed() || len(r.Cells) != 3 {
 			t.Errorf("%d of %d cells break", r.Broken, len(r.Cells))
 		}
 	})

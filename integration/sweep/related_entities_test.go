@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
 
@@ -91,20 +92,19 @@ func TestRelatedLagWithBranches(t *testing.T) {
 		cents       func(int) int
 		outcome     cell.Outcome
 		says        string
+		state       result.State
 	}{
-		"a status is set back":           {"parcels", "resets-status", hundreds, cell.WrongValue, `is "PAID", and "SENT" without faults`},
-		"the amounts are small":          {"parcels", "resets-status", small, cell.WrongValue, `is "PAID", and "SENT" without faults`},
-		"the status is right":            {"parcels", "", hundreds, cell.ExactlyOnce, ""},
-		"only the last event differs":    {"parcel-trail", "", hundreds, cell.WrongValue, "this only warns"},
-		"the status differs beside that": {"parcel-trail", "resets-status", hundreds, cell.WrongValue, "parcels.status"},
+		"a status is set back":           {"parcels", "resets-status", hundreds, cell.WrongValue, `is "PAID", and "SENT" without faults`, result.Failed},
+		"the amounts are small":          {"parcels", "resets-status", small, cell.WrongValue, `is "PAID", and "SENT" without faults`, result.Failed},
+		"the status is right":            {"parcels", "", hundreds, cell.ExactlyOnce, "", result.Passed},
+		"only the last event differs":    {"parcel-trail", "", hundreds, cell.WrongValue, "this proves no bug", result.Undecided},
+		"the status differs beside that": {"parcel-trail", "resets-status", hundreds, cell.WrongValue, "parcels.status", result.Failed},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			r := sweepCommand(t, nil, append(parcelFlags(t, c.cents), "--forbid=lag", "--only="+lag), service(t, c.design, c.bug))
 			wantCell(t, r, lag, c.outcome, c.says)
-			if r.Passed() != (c.bug == "") {
-				t.Errorf("passed is %v, with the notes %v", r.Passed(), r.Notes)
-			}
+			wantState(t, r, c.state)
 		})
 	}
 }
@@ -115,9 +115,7 @@ func TestRelatedLagWithCopiedTexts(t *testing.T) {
 	t.Parallel()
 	const lag = "input/before/lag/first-in-paid"
 	r := sweepCommand(t, nil, append(statusFlags(t), "--forbid=lag", "--only="+lag), service(t, "parcel-copies", ""))
-	if c := wantCell(t, r, lag, cell.WrongValue, "this only warns"); c.Breaks {
-		t.Errorf("the cell breaks:\n%s", c.Report)
-	}
+	wantUnproven(t, r, lag, cell.WrongValue)
 }
 
 func TestRelatedKillInLastFile(t *testing.T) {
@@ -128,21 +126,19 @@ func TestRelatedKillInLastFile(t *testing.T) {
 		design, bug, flag string
 		outcome           cell.Outcome
 		says              string
-		passes            bool
+		state             result.State
 	}{
-		"transfers are booked again": {"bank", "books-again", "--expect=exactly-once", cell.WrongValue, "accounts.cents", false},
-		"that is allowed":            {"bank", "books-again", "--expect=at-least-once", cell.WrongValue, "", true},
-		"the position is stored":     {"bank", "", "--expect=exactly-once", cell.ExactlyOnce, "", true},
-		"a view takes another way":   {"bank-view", "", "--ignore=accounts.changed_by", cell.WrongValue, "this only warns", true},
-		"only a text shows that way": {"bank-view", "", "--ignore=accounts.last_cents", cell.Undecided, "accounts.changed_by", true},
+		"transfers are booked again": {"bank", "books-again", "--expect=exactly-once", cell.WrongValue, "accounts.cents", result.Failed},
+		"that is allowed":            {"bank", "books-again", "--expect=at-least-once", cell.WrongValue, "", result.Passed},
+		"the position is stored":     {"bank", "", "--expect=exactly-once", cell.ExactlyOnce, "", result.Passed},
+		"a view takes another way":   {"bank-view", "", "--ignore=accounts.changed_by", cell.WrongValue, "this proves no bug", result.Undecided},
+		"only a text shows that way": {"bank-view", "", "--ignore=accounts.last_cents", cell.Undecided, "accounts.changed_by", result.Undecided},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			r := sweepCommand(t, nil, append(bankFlags(t), "--quick", "--forbid=undecided", c.flag, "--only="+kill), service(t, c.design, c.bug))
+			r := sweepCommand(t, nil, append(bankFlags(t), "--quick", c.flag, "--only="+kill), service(t, c.design, c.bug))
 			wantCell(t, r, kill, c.outcome, c.says)
-			if r.Passed() != c.passes {
-				t.Errorf("passed is %v, with the notes %v", r.Passed(), r.Notes)
-			}
+			wantState(t, r, c.state)
 		})
 	}
 }

@@ -8,7 +8,6 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/cell"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
@@ -37,10 +36,8 @@ func TestRelatedLag(t *testing.T) {
 			wantCell(t, r, lateOrders, c.outcome, `payments "p-51" (line 1) came before orders "o-01"`, c.words, "one topic", "store an early record")
 			return r
 		}
-		t.Run(c.bug+" warns", func(t *testing.T) {
-			if r := sweep(t, c.tier); !r.Passed() || !hasLagNote(r) {
-				t.Errorf("passed is %v, with the notes %v; want a pass with the note lag", r.Passed(), r.Notes)
-			}
+		t.Run(c.bug+" is undecided", func(t *testing.T) {
+			wantState(t, sweep(t, c.tier), result.Undecided)
 		})
 		t.Run(c.bug+" is forbidden", func(t *testing.T) {
 			if r := sweep(t, tier.Full, "--forbid=lag"); r.Broken != 1 {
@@ -62,11 +59,9 @@ func TestRelatedLagIsHarmless(t *testing.T) {
 	for _, design := range []string{"order-view", "order-history", "running-total"} {
 		t.Run(design, func(t *testing.T) {
 			t.Parallel()
-			r := sweepRelated(t, design, "", append(ordersAndPayments(t), "--only=lag", "--forbid=lag")...)
+			r := sweepRelated(t, design, "", append(ordersAndPayments(t), "--only=lag")...)
 			wantCell(t, r, lateOrders, cell.ExactlyOnce)
-			if !r.Passed() || hasLagNote(r) {
-				t.Errorf("passed is %v, with the notes %v; want a pass without the note lag", r.Passed(), r.Notes)
-			}
+			wantState(t, r, result.Passed)
 		})
 	}
 }
@@ -78,13 +73,7 @@ func TestRelatedLagInOneTopic(t *testing.T) {
 	r := sweepRelated(t, "order-view", "resets-status", "--env=TOPICS=events", "--topic=events:2", "--input-key=id", "--only=lag",
 		"--in-order", inputOf(t, "events", relatedLines(t, "orders")), inputOf(t, "events", relatedLines(t, "payments")))
 	wantCell(t, r, "input/before/lag/first", cell.WrongValue, `the late record has set "PAID" back to "NEW"`)
-	if !r.Passed() || !hasLagNote(r) {
-		t.Errorf("passed is %v, with the notes %v; want a pass with the note lag", r.Passed(), r.Notes)
-	}
-}
-
-func hasLagNote(r result.Result) bool {
-	return slices.ContainsFunc(r.Notes, func(n note.Note) bool { return n.Name == "lag" })
+	wantState(t, r, result.Undecided)
 }
 
 // wantCell fails unless a cell has run with an outcome, and its report and causes have the words.

@@ -95,7 +95,7 @@ func TestServiceWithBuffer(t *testing.T) {
 	t.Run("a dozen records hide the bug", func(t *testing.T) {
 		t.Parallel()
 		r := sweepService(t, nil, "cooperative", "drops-overflow", "--only", "handover", "--topic", "orders:2")
-		if r.Broken > 0 || !slices.ContainsFunc(r.NotTried, func(u trial.Untried) bool { return u.What == "a full buffer" }) {
+		if !r.Passed() || !slices.ContainsFunc(r.NotTried, func(u trial.Untried) bool { return u.What == "a full buffer" }) {
 			t.Errorf("%d cells break; not tried: %v", r.Broken, r.NotTried)
 		}
 	})

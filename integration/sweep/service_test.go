@@ -3,7 +3,6 @@
 package sweep_test
 
 import (
-	"encoding/json"
 	"fmt"
 	"maps"
 	"os"
@@ -80,9 +79,7 @@ func sweepService(t *testing.T, env []string, design, bug string, flags ...strin
 	args := slices.Concat([]string{"sweep", "--output", "json"}, flagsOf(t, design), flags, service(t, design, bug))
 	p := commandtest.Start(t, env, "", commandtest.Path(t), args...)
 	code := p.Wait(t)
-	if err := json.Unmarshal([]byte(p.Stdout.String()), &r); err != nil || code != min(1, r.Broken) {
-		t.Fatalf("exit code %d with %d broken cells: %v", code, r.Broken, err)
-	}
+	r = readReport(t, p.Stdout.String(), code)
 	if lines := strings.Count(p.Stderr.String(), "\n["); lines != len(r.Cells) {
 		t.Errorf("standard error has %d lines for %d cells", lines, len(r.Cells))
 	}
@@ -195,7 +192,7 @@ const resentCell = "input/after/resent/first" // neither a transaction nor a sum
 // wantServiceOutcomes fails unless no cell breaks, and each is exactly once or has the outcome that others lists for it.
 func wantServiceOutcomes(t *testing.T, r result.Result, cells int, others map[string]cell.Outcome) {
 	t.Helper()
-	if r.Broken > 0 || len(r.Cells) != cells || !r.Service {
+	if !r.Passed() || len(r.Cells) != cells || !r.Service {
 		t.Errorf("%d of %d cells break, want 0 of %d of a service", r.Broken, len(r.Cells), cells)
 	}
 	for _, got := range r.Cells {
@@ -252,6 +249,7 @@ func TestServiceThatStalls(t *testing.T) {
 	if c := r.Cells[0]; c.Outcome != cell.Stalled || c.Breaks || c.Restarts != 1 || len(r.Findings) != 1 {
 		t.Errorf("%s with %d restarts and %d findings; want a stall that is reported and breaks nothing", c.Outcome, c.Restarts, len(r.Findings))
 	}
+	wantState(t, r, result.Undecided)
 }
 
 func TestServiceThatWaitsAtGap(t *testing.T) {
