@@ -10,7 +10,7 @@ import (
 const (
 	silentPass        = "silent pass"
 	falseFinding      = "false certain finding"
-	falseAlarm        = "correct run fails with probably"
+	falseAlarm        = "correct run with a finding that says probably"
 	guessWithIdentity = "guess with an identity"
 	doubtWithIdentity = "doubt about equal records with an identity"
 
