@@ -32,6 +32,9 @@ var eventProducer = sync.OnceValue(func() *kgo.Client {
 	if bug == "acks-1" {
 		return newClient(producerOptions(), kgo.RequiredAcks(kgo.LeaderAck()), kgo.DisableIdempotentWrite())
 	}
+	if bug == "no-idempotence" {
+		return newClient(producerOptions(), kgo.DisableIdempotentWrite())
+	}
 	return newClient(producerOptions())
 })
 

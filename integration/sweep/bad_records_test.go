@@ -26,7 +26,7 @@ func TestDependencyBadRecords(t *testing.T) {
 		{"right", tier.EndToEnd, "", "--only unstorable --only empty-object --forbid blocked", 0, []string{"lost or duplicated under 2 faults"}},
 		{"a poll is dropped without a commit", tier.EndToEnd, "drops-poll", "--only unstorable", 1, []string{"drops good records together with a bad one"}},
 		{"a forbidden block", tier.EndToEnd, "exits-if-rejected", "--only unstorable --forbid blocked", 1, []string{
-			"--- Forbidden: ", `id="zq\u0000zq"`, "at DATABASE_URL got ", "its log: ", "repeat with: fencepost sweep --only input/before/unstorable/first --forbid blocked",
+			"--- Bug 1: a partition was blocked", "this fails because of --forbid blocked", `id="zq\u0000zq"`, "at DATABASE_URL got ", "its log: ", "repeat with: fencepost sweep --only input/before/unstorable/first --forbid blocked",
 		}},
 		{"a block passes", tier.Full, "exits-if-incomplete", "--only empty-object", 0, []string{"a partition blocked by one record", "--forbid blocked"}},
 		{"garbage is allowed", tier.Full, "drops-poll", "--only unstorable --allow garbage", 0, []string{"1 fault lost records"}},

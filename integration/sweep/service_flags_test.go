@@ -42,11 +42,11 @@ func TestSweepNotes(t *testing.T) {
 		flagsOf(t, "noisy"), service(t, "noisy", ""))
 	p := commandtest.Start(t, []string{"CACHE=" + cache.Addr().String()}, "", commandtest.Path(t), args...)
 	if code := p.Wait(t); code != 1 {
-		t.Errorf("exit code %d, want 1 for the forbidden note", code)
+		t.Errorf("exit code %d, want 1 for the forbidden block", code)
 	}
 	wanted := []string{
 		"FAILED", "tried      bad input\n", "to try them, leave out --only", "CreateTopics v0 is not served", `asks for topic "refunds", which does not exist`,
-		`topic "audit" stays empty`, "a record without a value blocks its partition", "--teardown ended with exit code 7: no server", "\n0 of 1 cells break (seed 42)\n",
+		`topic "audit" stays empty`, "a record without a value blocks its partition", "--teardown ended with exit code 7: no server", "\n1 of 1 cells break (seed 42)\n",
 	}
 	if runtime.GOOS == "linux" {
 		wanted = append(wanted, cache.Addr().String()+", to which it connects (use --dependency)")

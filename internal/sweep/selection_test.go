@@ -53,6 +53,23 @@ func TestPatternOfTwoParts(t *testing.T) {
 	}
 }
 
+// TestSelectorsOfStoredScenarios has the values of forbid that commit 0afee729 takes for any program, apart from those that are migrated.
+func TestSelectorsOfStoredScenarios(t *testing.T) {
+	values := strings.Fields(`unserved unknown-topic empty-topic uncommitted blocked stale teardown bypass twice new-topic undecided repeated given-up
+		still-failing idle failing-call moved doubled registry outside-clone no-effect no-confirmation differs background expired no-record sigterm rebalance
+		order shared-key resent topic-order keys refused low-commit original-changed unproven lag transaction-timeout huge-numbers`)
+	for _, p := range []*spec.Program{{}, {Requests: "orders.http"}} {
+		for _, value := range values {
+			if _, err := ParseSelector(p, value); err != nil {
+				t.Errorf("with the requests %q: %v", p.Requests, err)
+			}
+		}
+		if _, err := ParseSelector(p, "blokced"); err == nil {
+			t.Error("a misspelled value is accepted")
+		}
+	}
+}
+
 func TestPatternOfStream(t *testing.T) {
 	p := &spec.Program{Processes: []string{"billing=./billing", "relay=./relay"}, Dependencies: []string{"DB=postgres://localhost/shop"}}
 	if err := CheckPattern(p, "relay:DB/after/cut/stream"); err != nil {

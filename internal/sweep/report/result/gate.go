@@ -95,7 +95,7 @@ func (c *CellResult) stateOf(p *Problem, isBlocked bool) State {
 		return Passed
 	case isBlocked, p.IsBehindBlock: // a block passes, and so does the work that it keeps the sweep from seeing
 		return Passed
-	case c.Fault == cell.Resent: // even a sure duplicate passes there
+	case c.Fault == cell.Resent && p.Outcome == cell.Undecided: // even a sure duplicate passes there
 		return Passed
 	}
 	return Undecided

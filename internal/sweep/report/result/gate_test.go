@@ -93,6 +93,7 @@ func TestState(t *testing.T) {
 		"a doubt":                    {harmless(cell.Deadlock, cell.Undecided), map[string]State{"": Undecided, "--forbid undecided": Failed}},
 		"a doubt behind a block":     {harmless(cell.Garbage, cell.Undecided, cell.Blocked), map[string]State{"": Passed, "--forbid undecided": Failed}},
 		"a doubt in resent":          {harmless(cell.Resent, cell.Undecided), map[string]State{"": Passed, "--forbid undecided --forbid resent": Passed, "--forbid resent=undecided": Failed}},
+		"a hang in resent":           {harmless(cell.Resent, cell.Hung), map[string]State{"": Undecided}},
 		"a duplicate in resent":      {secondEffect, map[string]State{"": Passed, "--forbid resent": Failed, "--forbid resent=duplicated": Failed}},
 		"a block":                    {block, map[string]State{"": Passed, "--forbid blocked": Failed, "--forbid empty-object": Failed, "--forbid garbage=blocked": Passed}},
 		"a dead letter":              {harmless(cell.Fatal, cell.Moved), map[string]State{"": Passed, "--forbid moved": Failed}},
