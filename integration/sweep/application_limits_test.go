@@ -61,9 +61,10 @@ func TestApplicationWithoutCells(t *testing.T) {
 	t.Parallel()
 	flags := []string{"--list", "--env", "NOTES={dir}/notes", "--effects", "touch {dir}/notes; cat {dir}/notes"}
 	code, r, _ := sweepWithReports(t, nil, append(flags, talkative(t, "", "POST {{api}}/notes")...)...)
-	if code != 2 || !strings.Contains(r.Error, "no cell to run") || !strings.Contains(r.Error, "--dependency") || strings.Contains(r.Error, "without --only") {
-		t.Errorf("exit code %d: %s", code, r.Error)
+	if code != 3 || r.Question == nil || !slices.Equal(r.Question.Values, []string{"no-cell"}) {
+		t.Errorf("exit code %d, with the error %q and the question %v", code, r.Error, r.Question)
 	}
+	wantNote(t, r, "sees no write to the broker or to a dependency: name the database or the API with --dependency")
 }
 
 // TestApplicationMemory sends 100 requests that each add a row to a table of 100,000, with 4 GB of address space.

@@ -338,7 +338,7 @@ func TestKillInSingleRun(t *testing.T) {
 		want                    string
 	}{
 		{"a right service", "txn", "", "kill after end_txn", 0, "each input record has its output (12)"},
-		{"a right service that only consumes", "ledger", "", "kill after offset_commit nth=2", 0, "each input record has its output (12)"},
+		{"a right service that only consumes", "ledger", "", "kill after offset_commit nth=2", 0, "the outputs are as without faults"},
 		{"a lost effect", "ledger", "commits-first", "kill after offset_commit nth=2", 1, `lost  orders "o-02" (line 2): committed before the effect was stored`},
 		{"a loss in one of two topics", "relay", "forgets-audit", "error INVALID_RECORD before produce topic=audit nth=2", 1, `lost  orders "o-02" (line 2): not in "audit"`},
 		{"a consumer that begins at the end", "ledger", "latest", "kill after offset_commit", 2, "use --service"},
