@@ -39,7 +39,6 @@ jobs:
         os: [macos-latest, windows-latest]
     runs-on: ${{ matrix.os }}
     timeout-minutes: 20
-    env: { FENCEPOST_CONFINE: "false" }
     defaults:
       run: { shell: bash }
     steps:

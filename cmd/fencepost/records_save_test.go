@@ -22,7 +22,7 @@ func saveRecords(ctx context.Context, t *testing.T, stdout io.Writer, args ...st
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "out.jsonl")
 	var stderr process.Tail
-	args = append([]string{"records", "--save", file, fmt.Sprint("--confine=", process.ProbeGate() == nil)}, args...)
+	args = append([]string{"records", "--save", file}, args...)
 	code := run(ctx, args, stdout, &stderr)
 	if _, err := os.Stat(file); err != nil && code == exitError {
 		return "no file", stderr.String()

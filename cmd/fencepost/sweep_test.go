@@ -14,6 +14,7 @@ import (
 
 	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/sweep/play/stage"
+	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 	"github.com/google/go-cmp/cmp"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -36,6 +37,9 @@ func TestMain(m *testing.M) {
 		return
 	}
 	if os.Getenv("FENCEPOST_CELL") == "" {
+		if err := commandtest.SetUpMachine(); err != nil {
+			panic(err)
+		}
 		os.Exit(m.Run())
 	}
 	if stop := os.Getenv(stopAddress); stop != "" && os.Getenv("FENCEPOST_CELL") == "produce/before/disconnect/each" {

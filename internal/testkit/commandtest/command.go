@@ -49,6 +49,9 @@ func prepare(parallel int) error {
 	if err := flag.Set("test.parallel", strconv.Itoa(parallel)); err != nil { // before the command line is parsed
 		return err
 	}
+	if err := SetUpMachine(); err != nil {
+		return err
+	}
 	module, err := exec.Command("go", "env", "GOMOD").Output()
 	if err != nil {
 		return err
