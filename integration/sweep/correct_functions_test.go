@@ -17,8 +17,8 @@ import (
 
 // This file has the Go functions of correctPrograms.
 
-// sweepProducer sweeps a function in virtual time. expect is its promise.
-func sweepProducer(t *testing.T, produce func(context.Context, *kgo.Client) error, expect string, options ...kgo.Opt) {
+// sweepProducer sweeps a function in virtual time. expect is its promise, and allowed has the values of SweepAllow.
+func sweepProducer(t *testing.T, produce func(context.Context, *kgo.Client) error, expect string, allowed []string, options ...kgo.Opt) {
 	virtual.Sweep(t, func(ctx context.Context, b *fencepost.Broker) error {
 		usual := []kgo.Opt{kgo.SeedBrokers(b.Addr()), kgo.Dialer(b.Dial), kgo.AlwaysRetryEOF(), kgo.DefaultProduceTopic("orders")}
 		client, err := kgo.NewClient(append(usual, options...)...)
@@ -27,7 +27,7 @@ func sweepProducer(t *testing.T, produce func(context.Context, *kgo.Client) erro
 		}
 		defer client.Close()
 		return produce(ctx, client)
-	}, fencepost.SweepBroker(fencepost.Topic("orders", 1), fencepost.Topic("orders.DLT", 1), fencepost.Expect(expect)))
+	}, fencepost.SweepBroker(fencepost.Topic("orders", 1), fencepost.Topic("orders.DLT", 1), fencepost.Expect(expect)), fencepost.SweepAllow(allowed...))
 }
 
 // deliveryLimit makes a client give up during a long outage.
@@ -105,6 +105,6 @@ func sweepLargeRecord(t *testing.T) {
 		return client.ProduceSync(ctx, kgo.SliceRecord(value)).FirstErr()
 	}
 	const backoff = 10 * time.Millisecond
-	sweepProducer(t, send, "exactly-once", kgo.ProducerBatchCompression(kgo.GzipCompression()),
+	sweepProducer(t, send, "exactly-once", nil, kgo.ProducerBatchCompression(kgo.GzipCompression()),
 		kgo.MetadataMinAge(backoff), kgo.RetryBackoffFn(func(int) time.Duration { return backoff }))
 }

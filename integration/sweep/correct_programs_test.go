@@ -26,16 +26,16 @@ var correctPrograms = []struct {
 	sweep   func(t *testing.T)
 }{
 	{"begins-again", tier.Default, "after an error it sends all records again, also the acknowledged ones", func(t *testing.T) {
-		sweepProducer(t, exportFromStart, "at-least-once", deliveryLimit)
+		sweepProducer(t, exportFromStart, "at-least-once", nil, deliveryLimit)
 	}},
 	{"another-header", tier.Default, "a header counts the attempts, so a retry differs from the record that has failed", func(t *testing.T) {
-		sweepProducer(t, exportWithAttemptHeader, "at-least-once", deliveryLimit)
+		sweepProducer(t, exportWithAttemptHeader, "at-least-once", []string{"long-outage=undecided"}, deliveryLimit)
 	}},
 	{"dead-letter", tier.Default, "it writes a record that has timed out to another topic, and returns no error", func(t *testing.T) {
-		sweepProducer(t, exportWithDeadLetters, "exactly-once", deliveryLimit)
+		sweepProducer(t, exportWithDeadLetters, "exactly-once", []string{"long-outage=undecided"}, deliveryLimit)
 	}},
 	{"heartbeats", tier.Default, "all its records are equal, so the next one looks like a retry", func(t *testing.T) {
-		sweepProducer(t, sendHeartbeats, "exactly-once", deliveryLimit)
+		sweepProducer(t, sendHeartbeats, "exactly-once", nil, deliveryLimit)
 	}},
 	{"large-record", tier.Full, "it compresses 800 KB for each retry, with a backoff of 10 ms and no limit", sweepLargeRecord},
 

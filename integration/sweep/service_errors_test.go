@@ -47,7 +47,7 @@ func TestSweepErrors(t *testing.T) {
 		{"no input file", []string{"--input", "orders=nowhere", "--", "true"}, "nowhere"},
 		{"input without a topic", []string{"--input", "orders.jsonl", "--", "true"}, "want TOPIC=FILE"},
 		{"one topic of a real cluster for all runs", ledger("--upstream", fencepost.RunT(t).Addr()), "orders-{run}"},
-		{"a note", with("--forbid", "block", "--", "true"), `invalid --forbid "block": want unserved`},
+		{"a note", with("--forbid", "block", "--", "true"), `--forbid "block" matches no cell`},
 		{"a variable", with("--env", "BROKERS", "--", "true"), `invalid --env "BROKERS": want NAME=VALUE`},
 		{"a template", with("--template", "nowhere.yaml", "--", "true"), "--template: "},
 		{"a signal", with("--signal", "docker kill billing", "--", "true"), "want a command with {signal}"},

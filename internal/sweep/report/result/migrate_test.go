@@ -35,7 +35,7 @@ func TestStoredReports(t *testing.T) {
 			if err := json.Unmarshal(again, &opened); err != nil {
 				t.Fatal(err)
 			}
-			if diff := cmp.Diff(stored, opened, cmp.FilterPath(isAdded, cmp.Ignore())); diff != "" {
+			if diff := cmp.Diff(stored, opened, cmp.FilterPath(isAdded, cmp.Ignore()), cmp.FilterPath(isQuiet, cmp.Ignore())); diff != "" {
 				t.Errorf("(-stored +opened)\n%s", diff)
 			}
 		})
@@ -50,6 +50,12 @@ func isAdded(p cmp.Path) bool {
 	}
 	stored, _ := field.Values()
 	return !stored.IsValid()
+}
+
+// isQuiet matches a field that says nothing about a sweep. It told the package for Python not to warn of a note.
+func isQuiet(p cmp.Path) bool {
+	field, isField := p.Last().(cmp.MapIndex)
+	return isField && field.Key().String() == "quiet"
 }
 
 func readStored(t *testing.T, name string) []byte {
