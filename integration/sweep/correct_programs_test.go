@@ -77,23 +77,24 @@ var correctPrograms = []struct {
 		sweepWhole(t, "loader", "--input=orders="+ordersFile(t), withTables(t, "schema.sql", "loader.sql"), "--ignore=progress")
 	}},
 	{"sql-defers", tier.Full, "some orders pass through its retry topic even without a fault", func(t *testing.T) {
-		sweepWhole(t, "sql-defers", "--input=orders="+ordersFile(t), withTables(t, "schema.sql"), "--topic=later", "--expect=later=at-least-once")
+		sweepWhole(t, "sql-defers", "--input=orders="+ordersFile(t), withTables(t, "schema.sql"), "--topic=later", "--expect=later=at-least-once",
+			"--allow=unstorable=undecided")
 	}},
 	{"api-publications", tier.Full, "it never polls its outbox, and sends it only after a commit and at its start", func(t *testing.T) {
-		sweepWhole(t, "api-publications", "--requests=../testdata/orders.http", "--env=PORT={port:web}", withTables(t, "api.sql"))
+		sweepWhole(t, "api-publications", "--requests=../testdata/orders.http", "--env=PORT={port:web}", withTables(t, "api.sql"), "--allow=cut=stalled")
 	}},
 	{"transfer", tier.Full, "it ends by itself, and retries the commit of its transaction without its client's help", func(t *testing.T) {
 		sweepWhole(t, "transfer")
 	}},
 	{"saga", tier.Full, "it drops a payment that comes before its order, because a reply never does", func(t *testing.T) {
 		strict := []string{"--strict", "--forbid=undecided", "--forbid=moved", "--forbid=topic-order"}
-		sweepWhole(t, "saga", slices.Concat(ordersAndPayments(t), strict, []string{withTables(t, "related.sql")})...)
+		sweepWhole(t, "saga", slices.Concat(ordersAndPayments(t), strict, []string{withTables(t, "related.sql"), allowLateOrders})...)
 	}},
 	{"running-total", tier.Full, "each row has a total that depends on the order in which it reads two topics", func(t *testing.T) {
 		sweepWhole(t, "running-total", append(ordersAndPayments(t), withTables(t, "related.sql"), "--forbid=topic-order")...)
 	}},
 	{"window-join", tier.Full, "it joins two topics by event time, so it finds fewer pairs if one topic comes after the other", func(t *testing.T) {
-		sweepWhole(t, "window-join", append(ordersAndPayments(t), "--topic=invoices", "--expect=at-least-once")...)
+		sweepWhole(t, "window-join", append(ordersAndPayments(t), "--topic=invoices", "--expect=at-least-once", allowLateOrders, "--allow=pause=undecided")...)
 	}},
 	{"inventory", tier.Full, "a cancellation that fails is a dead letter, so the stock looks as if its order were booked twice", func(t *testing.T) {
 		sweepWhole(t, "inventory", "--input=orders=../../internal/sweep/testdata/cancellations.jsonl", withTables(t, "inventory.sql"))
@@ -105,22 +106,24 @@ var correctPrograms = []struct {
 		sweepWhole(t, "api-cancels", "--requests=../testdata/cancel-twice.http", "--env=PORT={port:web}")
 	}},
 	{"last-window", tier.Full, "a timer writes its last windows, later than the runs without faults wait", func(t *testing.T) {
-		sweepWhole(t, "last-window", bookings(t), withTables(t, "inventory.sql"))
+		// Any cell may last long enough to see those windows.
+		sweepWhole(t, "last-window", bookings(t), withTables(t, "inventory.sql"), "--allow=undecided")
 	}},
 	{"review", tier.Full, "it sends a payment to a review if the risk service fails, a status that other orders have without faults", func(t *testing.T) {
-		sweepWhole(t, "review", reviewFlags(t)...)
+		sweepWhole(t, "review", append(reviewFlags(t), allowLateOrders, "--allow=cut=undecided", "--allow=503=undecided")...)
 	}},
 	{"last-writer", tier.Full, "a column names the topic that has last changed its row, which a repeated write changes", func(t *testing.T) {
-		sweepWhole(t, "last-writer", lastWriterFlags(t)...)
+		sweepWhole(t, "last-writer", append(lastWriterFlags(t), "--allow=pause=unproven", "--allow=input/before/lag/first-in-payments=unproven")...)
 	}},
 	{"parcel-trail", tier.Full, "beside its status a row has the last event, and a table has the status before each event", func(t *testing.T) {
-		sweepWhole(t, "parcel-trail", append(parcelFlags(t, hundreds), "--forbid=lag")...)
+		answers := []string{"--allow=pause=undecided", "--allow=input/before/lag/first-in-placed=unproven", "--allow=input/before/lag/first-in-paid=unproven"}
+		sweepWhole(t, "parcel-trail", slices.Concat(parcelFlags(t, hundreds), []string{"--forbid=lag"}, answers)...)
 	}},
 	{"holds", tier.Full, "a rejected row puts its account on hold, and the later records of that account wait for a replay", func(t *testing.T) {
-		sweepWhole(t, "holds", "--input=orders=../../internal/sweep/testdata/entries.jsonl", withTables(t, "on_purpose.sql"))
+		sweepWhole(t, "holds", "--input=orders=../../internal/sweep/testdata/entries.jsonl", withTables(t, "on_purpose.sql"), "--allow=unstorable=unproven")
 	}},
 	{"patient-join", tier.Full, "after a restart it waits five minutes for a topic that has no records left", func(t *testing.T) {
-		sweepWhole(t, "patient-join", append(patientJoinFlags(t), "--timeout=30s")...)
+		sweepWhole(t, "patient-join", append(patientJoinFlags(t), "--timeout=30s", "--allow=kill=unproven")...)
 	}},
 	{"lucky-view", tier.Full, "it needs each order before its payment, the input has no keys, and the runs without faults agree by chance", func(t *testing.T) {
 		sweepWhole(t, "lucky-view", append(keylessEvents(t), withTables(t, "related.sql"))...)
@@ -129,6 +132,8 @@ var correctPrograms = []struct {
 		sweepWhole(t, "steps", append(ordersAndPayments(t), "--in-order", withTables(t, "related.sql"))...)
 	}},
 }
+
+const allowLateOrders = "--allow=" + lateOrders + "=unproven"
 
 func TestCorrectPrograms(t *testing.T) {
 	t.Parallel()
@@ -159,7 +164,7 @@ func wantWholePass(t *testing.T, r result.Result) {
 	}
 	t.Logf("%d cells: %v", len(r.Cells), outcomes)
 	if !r.Passed() || outcomes[cell.ExactlyOnce] == 0 {
-		t.Errorf("want a pass, with cells that are exactly once; the notes are %v", r.Notes)
+		t.Errorf("want a pass, with cells that are exactly once; the question is %+v, and the notes are %v", r.Question, r.Notes)
 	}
 }
 

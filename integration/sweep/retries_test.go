@@ -19,7 +19,7 @@ func TestDependencyBlocked(t *testing.T) {
 			}
 			t.Parallel()
 			flags := []string{"--input", "orders=" + ordersFile(t), "--dependency", "DATABASE_URL=" + newDatabase(t, postgres.Get(t), "retries.sql"), "--forbid", "blocked"}
-			stops := pair{design, "retries-bad-record", "garbage", flags, "blocked: a record that cannot be read blocks its partition; to do: set aside", cell.ExactlyOnce}
+			stops := pair{design, "retries-bad-record", "garbage", flags, "blocks its partition\n  this fails because of --forbid blocked\n  to do: set aside", cell.ExactlyOnce}
 			stops.check(t)
 			t.Run("a dropped record is not exactly once", func(t *testing.T) {
 				t.Parallel()

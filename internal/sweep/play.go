@@ -114,7 +114,7 @@ func (s *session) playCells(b *baseline.Baseline, trials []trial.Trial, earlier 
 
 // policy returns what the gate needs. The runs without faults must have ended.
 func (o *Options) policy(program *spec.Spec, earlier *result.Result) result.Policy {
-	return result.Policy{Allowed: o.Allow, Forbidden: o.forbidden, Skipped: o.Skip, Unproven: whyNothingIsProved(program)}.Since(earlier)
+	return result.Policy{Allow: o.Allow, Forbid: o.forbidden, Skipped: o.Skip, Unproven: whyNothingIsProved(program)}.Since(earlier)
 }
 
 // runAgain runs the trials with some indexes once more, and adds those runs to their cells.

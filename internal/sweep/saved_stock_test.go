@@ -28,7 +28,7 @@ func TestSavedStock(t *testing.T) {
 func TestArchiveOfDeliveriesPasses(t *testing.T) {
 	program, all := deliveries.load(t)
 	b := calibrate(t, program, all)
-	policy := result.Policy{Forbidden: []ended.Selector{{Pattern: note.Resent}, {Pattern: string(cell.Undecided)}}}
+	policy := result.Policy{Forbid: []ended.Selector{{Pattern: note.Resent}, {Pattern: string(cell.Undecided)}}}
 	r := &result.Result{Cells: []result.CellResult{result.Judge(cellsOf(all)[0], b, policy)}}
 	planned, _ := faults.Plan(&b.Profile)
 	r.Conclude(b, planned, nil, policy)

@@ -75,7 +75,7 @@ func TestNodeDeclaresEachFlag(t *testing.T) {
 func TestJavaHasEachFlag(t *testing.T) {
 	withoutMethod := []string{ // users pass them to Sweep.flags
 		"input-key", "input-format", "service", "calls", "calls-key", "setup", "teardown", "template", "signal", "wait", "last", "abort-transactions",
-		"timeout", "disturb", "instances", "listen", "only", "allow", "fail-fast", "parallel", "ordered", "schema", "key-schema",
+		"timeout", "disturb", "instances", "listen", "only", "fail-fast", "parallel", "ordered", "schema", "key-schema",
 	}
 	source := read(t, "packages/java/fencepost/src/main/java/io/github/fencepostmq/Sweep.java")
 	for _, flag := range new(Values).Flags() {

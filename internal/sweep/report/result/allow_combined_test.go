@@ -108,7 +108,7 @@ func TestHangInLenientCell(t *testing.T) {
 		warnings int
 	}{"is a warning": {nil, 1}, "unless it is allowed": {[]ended.Selector{{Pattern: "outage", Outcome: cell.Hung}}, 0}} {
 		t.Run(name, func(t *testing.T) {
-			got := result.Judge(run, programThatEnds(0), result.Policy{Allowed: c.allowed})
+			got := result.Judge(run, programThatEnds(0), result.Policy{Allow: c.allowed})
 			if findings := result.FindingsOf([]result.CellResult{got}); got.Outcome != cell.Hung || got.Breaks || len(findings) != c.warnings {
 				t.Errorf("%q breaks: %v, with %d findings; want %d warnings", got.Outcome, got.Breaks, len(findings), c.warnings)
 			}

@@ -35,7 +35,7 @@ func TestAllow(t *testing.T) {
 			for _, o := range c.outcomes {
 				r.Problems = append(r.Problems, result.Breaking(judge.Problem{Outcome: o}))
 			}
-			if r.Regate(result.Policy{Allowed: []ended.Selector{a}}); r.Breaks != (c.want != "") || r.Breaks && r.Outcome != c.want {
+			if r.Regate(result.Policy{Allow: []ended.Selector{a}}); r.Breaks != (c.want != "") || r.Breaks && r.Outcome != c.want {
 				t.Errorf("the outcome is %q, and breaks is %v; want %q", r.Outcome, r.Breaks, c.want)
 			}
 		})

@@ -27,9 +27,9 @@ func policyOf(t *testing.T, flags string) (policy Policy) {
 			t.Fatal(err)
 		}
 		if words[i] == "--allow" {
-			policy.Allowed = append(policy.Allowed, s)
+			policy.Allow = append(policy.Allow, s)
 		} else {
-			policy.Forbidden = append(policy.Forbidden, s)
+			policy.Forbid = append(policy.Forbid, s)
 		}
 	}
 	return policy
@@ -191,15 +191,15 @@ func TestExperimentKeepsForbiddenFault(t *testing.T) {
 func TestGateChangesNoFact(t *testing.T) {
 	at := cell.New("produce", cell.Before, cell.Fatal, cell.First, "")
 	loss := judge.Problem{Outcome: cell.Lost, IsWrong: true, Sink: "orders", Evidence: "still missing", Unproven: "it may be on hold"}
-	strict := policyOf(t, "--forbid unproven").Forbidden
+	strict := policyOf(t, "--forbid unproven").Forbid
 	for name, c := range map[string]struct {
 		excused        Policy
 		breaks, isOpen bool
 	}{
 		"unproven":  {Policy{}, false, true},
-		"forbidden": {Policy{Forbidden: strict}, true, false},
-		"allowed":   {Policy{Allowed: []ended.Selector{{Pattern: "fatal"}}}, false, false},
-		"known":     {Policy{Forbidden: strict, KnownBugs: []Bug{bugOf(Breaking(loss), at)}}, false, false},
+		"forbidden": {Policy{Forbid: strict}, true, false},
+		"allowed":   {Policy{Allow: []ended.Selector{{Pattern: "fatal"}}}, false, false},
+		"known":     {Policy{Forbid: strict, KnownBugs: []Bug{bugOf(Breaking(loss), at)}}, false, false},
 	} {
 		got := CellResult{Cell: at}
 		got.conclude([]judge.Problem{loss}, c.excused)
@@ -216,7 +216,7 @@ func TestGateChangesNoFact(t *testing.T) {
 func TestAllowedDamageOfFurtherRun(t *testing.T) {
 	at := cell.New("produce", cell.Before, cell.Fatal, cell.First, "")
 	first, further := CellResult{Cell: at, Outcome: cell.ExactlyOnce}, CellResult{Cell: at, notes: []note.Note{{Name: note.Differs}}}
-	further.conclude([]judge.Problem{{Outcome: cell.Lost, IsWrong: true}, {Outcome: cell.Undecided}}, Policy{Allowed: []ended.Selector{{Pattern: "fatal"}}})
+	further.conclude([]judge.Problem{{Outcome: cell.Lost, IsWrong: true}, {Outcome: cell.Undecided}}, Policy{Allow: []ended.Selector{{Pattern: "fatal"}}})
 	first.policy = policyOf(t, "--forbid undecided --forbid differs")
 	first.AddDamageOf(further)
 	if r := concluded(t, first, first.policy); first.Outcome != cell.Lost || !r.Passed() {
@@ -225,7 +225,7 @@ func TestAllowedDamageOfFurtherRun(t *testing.T) {
 }
 
 func TestAllowedLossBesideDuplicate(t *testing.T) {
-	allowed := Policy{Allowed: []ended.Selector{{Pattern: "fatal"}}}
+	allowed := Policy{Allow: []ended.Selector{{Pattern: "fatal"}}}
 	run := func(problems ...judge.Problem) CellResult {
 		c := CellResult{Cell: cell.New("produce", cell.Before, cell.Fatal, cell.First, "")}
 		c.conclude(problems, allowed)

@@ -32,7 +32,7 @@ func TestCellWithParts(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			r := lossIn(c.cell, "", "ledger")
 			r.Regate(Policy{
-				Allowed:   []ended.Selector{{Pattern: c.allow, Outcome: cell.Lost}},
+				Allow:     []ended.Selector{{Pattern: c.allow, Outcome: cell.Lost}},
 				KnownBugs: []Bug{{Outcome: cell.Lost, Sink: "ledger", Class: c.known}},
 			}.inCell(c.cell, &trial.Profile{}, true))
 			if r.Breaks != c.breaks {

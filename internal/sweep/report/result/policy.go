@@ -13,8 +13,8 @@ import (
 
 // A Policy has all that the gate needs beside the runs. The zero value is that of a sweep without flags.
 type Policy struct {
-	Allowed, Forbidden []ended.Selector
-	Skipped            []string // the patterns of the cells that the user leaves out
+	Allow, Forbid []ended.Selector
+	Skipped       []string // the patterns of the cells that the user leaves out
 
 	// Unproven says why no run of this sweep proves a bug, or is "".
 	Unproven string
@@ -29,7 +29,7 @@ func (p Policy) Since(earlier *Result) Policy {
 	if earlier == nil {
 		return p
 	}
-	p.earlier, p.Allowed = earlier, slices.Concat(p.Allowed, allowedBy(earlier))
+	p.earlier, p.Allow = earlier, slices.Concat(p.Allow, allowedBy(earlier))
 	p.KnownBugs = tallyOf(earlier.Cells, (*Problem).IsBug).order
 	p.Seen = tallyOf(earlier.Cells, func(*Problem) bool { return true }).order
 	return p
@@ -45,12 +45,12 @@ func (p Policy) lackedCellsAt(dependency string) bool {
 
 // inCell adds the allowances that follow for one cell. One that matches a kill also covers a lenient cell.
 func (p Policy) inCell(c cell.Cell, profile *trial.Profile, isLenient bool) Policy {
-	for _, a := range p.Allowed {
+	for _, a := range p.Allow {
 		if isLenient && faults.MatchesKill(profile, c, a.Pattern) {
-			p.Allowed = append(slices.Clip(p.Allowed), ended.Selector{Pattern: "*", Outcome: a.Outcome})
+			p.Allow = append(slices.Clip(p.Allow), ended.Selector{Pattern: "*", Outcome: a.Outcome})
 		}
 	}
-	p.Allowed = ended.AllowancesOf(c, p.Allowed, p.Skipped)
+	p.Allow = ended.AllowancesOf(c, p.Allow, p.Skipped)
 	return p
 }
 
@@ -119,10 +119,10 @@ const (
 // answer returns the answer of the more precise selector, and that selector if it forbids. Among equals, --allow wins.
 func (p Policy) answer(s subject) (_ answer, by ended.Selector) {
 	allows, forbids := noMatch, noMatch
-	for _, selector := range p.Allowed {
+	for _, selector := range p.Allow {
 		allows = max(allows, s.allowedBy(selector))
 	}
-	for _, selector := range p.Forbidden {
+	for _, selector := range p.Forbid {
 		if match := s.forbiddenBy(selector); match > forbids {
 			forbids, by = match, selector
 		}
