@@ -77,7 +77,7 @@ func TestExcusesOfCombinedCells(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				excused.Allowed = []ended.Selector{a}
+				excused.Allow = []ended.Selector{a}
 			}
 			if got := result.Judge(c.run, programThatEnds(0), excused); got.Breaks != c.breaks {
 				t.Errorf("%q breaks: %v, want %v", got.Outcome, got.Breaks, c.breaks)
@@ -125,11 +125,11 @@ func TestOutageOfTopic(t *testing.T) {
 	}
 	duplicate := []result.Problem{result.Breaking(judge.Problem{Outcome: cell.Duplicated, Sink: "orders"})}
 	earlier := &result.Result{Cells: []result.CellResult{{Cell: outageAfter, Problems: duplicate}}}
-	if all := (result.Policy{}).Since(earlier).Allowed; !ended.Allows(all, ofAudit, cell.Duplicated) || ended.Allows(all, outageAfter, cell.Duplicated) {
+	if all := (result.Policy{}).Since(earlier).Allow; !ended.Allows(all, ofAudit, cell.Duplicated) || ended.Allows(all, outageAfter, cell.Duplicated) {
 		t.Errorf("a report with one outage allows %v, want only the outages of topics", all)
 	}
 	earlier.Cells = append(earlier.Cells, result.CellResult{Cell: ofAudit})
-	if all := (result.Policy{}).Since(earlier).Allowed; all != nil {
+	if all := (result.Policy{}).Since(earlier).Allow; all != nil {
 		t.Errorf("a report in which the topic has passed allows %v", all)
 	}
 }
