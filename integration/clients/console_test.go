@@ -39,6 +39,7 @@ func TestConsoleProducerPerfTest(t *testing.T) {
 	if !strings.Contains(out, "10000 records sent") {
 		t.Errorf("the tool printed %s", out)
 	}
+	b.Expect("perf", 10_000)
 	b.CheckExactlyOnce(t, "perf")
 	if stored := len(readLog(t, b.Addr(), "perf")); stored != 10_000 {
 		t.Errorf("%d records are stored", stored)

@@ -37,6 +37,7 @@ func TestFailover(t *testing.T) {
 			b := fencepost.RunT(t, options...)
 			c.failover(t, b)
 			checkStoredOnce(t, b)
+			b.Expect("orders", failoverRecords) // decides the doubt about records that have waited for a new leader
 			b.CheckExactlyOnce(t, "orders")
 			v, err := b.Verdict(t.Context(), fencepost.Query{Final: true})
 			if err != nil {

@@ -62,6 +62,7 @@ func TestSecurity(t *testing.T) {
 				}
 			}
 			if mode == "idempotent" {
+				b.Expect(topic, records)
 				b.CheckExactlyOnce(t, topic)
 			}
 

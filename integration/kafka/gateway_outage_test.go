@@ -2,6 +2,7 @@ package kafka
 
 import (
 	"context"
+	"crypto/rand"
 	"os"
 	"path/filepath"
 	"slices"
@@ -28,7 +29,7 @@ const outageSlack = 2 * time.Second
 func TestGatewayOutage(t *testing.T) {
 	const topic, brokers = "outage", 3
 	dir, settings, kafka := clusterOfScript(t)
-	gateway := fencepost.RunT(t, fencepost.Upstream("", settings), fencepost.Topic(topic, brokers))
+	gateway := fencepost.RunT(t, fencepost.Upstream("", settings), fencepost.Topic(topic, brokers), fencepost.Identity("value"))
 	direct, relayed := newClient(t, kafka.Options()...), newClient(t, kgo.SeedBrokers(strings.Split(gateway.Bootstrap(), ",")...))
 	for id := range brokers {
 		ctx, end := context.WithCancel(t.Context())
@@ -104,7 +105,7 @@ func longestWrite(ctx context.Context, t *testing.T, client *kgo.Client, topic s
 		work.Go(func() {
 			for ctx.Err() == nil {
 				sent := time.Now()
-				err := client.ProduceSync(t.Context(), &kgo.Record{Topic: topic, Partition: partition, Value: []byte("order")}).FirstErr()
+				err := client.ProduceSync(t.Context(), &kgo.Record{Topic: topic, Partition: partition, Value: []byte(rand.Text())}).FirstErr()
 				if t.Context().Err() != nil {
 					return // the test has failed
 				}

@@ -162,7 +162,8 @@ func (w *world) judgeFinal(v verdict.Topic) {
 	w.result.flaws |= all
 	want, have := w.truth.wanted()
 	isBroken := all&broken != 0 || w.plan.counted && want != have
-	w.countVerdict(isBroken, &v)
+	isReordered := w.plan.ordered && slices.ContainsFunc(w.truth.intents, w.truth.isOvertaken)
+	w.countVerdict(isBroken || isReordered, &v)
 	w.judgeState(&v)
 	w.judgeIdentity(&v)
 	w.judgeCertainty(&v, true)
