@@ -59,11 +59,12 @@ func (s *scheduler) tryWithLaterFile(ctx context.Context, t trial.Trial, first r
 	}
 	t.FileDelay = time.Duration((lastWrite-rec.StartOfFault())*float64(time.Second)) + s.at.Spec.Timers.Quiet
 	t.ExtraTime += t.FileDelay
-	again, _ := s.try(ctx, s.at.Baseline, t)
+	again, againRec := s.try(ctx, s.at.Baseline, t)
 	if again.Outcome == cell.NotReached || slices.ContainsFunc(again.Problems, result.DependsOnOrder) {
 		first.AddSecondRun(again)
 		return first
 	}
+	again = s.awaitStallInFile(ctx, t, again, againRec)
 	again.Seconds += first.Seconds
 	return again
 }

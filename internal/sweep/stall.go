@@ -44,3 +44,20 @@ func (s *scheduler) tryWithPatience(ctx context.Context, t trial.Trial, r result
 	r.Seconds = seconds
 	return r, rec
 }
+
+// awaitStallInFile plays a cell again whose program has not finished an input file in time. The next file then waits as long as the restart.
+// For example, an order is retried after a minute, and its payment must not come before that.
+func (s *scheduler) awaitStallInFile(ctx context.Context, t trial.Trial, r result.CellResult, rec *recording.Recording) result.CellResult {
+	wait := s.at.Spec.Timers.LongestStall()
+	wasStuck := rec.StuckBefore > 0 && r.IsOpen && !s.hasAwaitedStall.Load()
+	if t.FileDelay >= wait || !wasStuck && !s.mustAwaitStall(&r) {
+		return r
+	}
+	t.AwaitsStall, t.FileDelay, t.ExtraTime = true, wait, t.ExtraTime+wait-t.FileDelay
+	patient, _ := s.tryWithPatience(ctx, t, r, rec)
+	if patient.Breaks { // the next file may have come too soon again
+		r.Seconds = patient.Seconds
+		return r
+	}
+	return patient
+}
