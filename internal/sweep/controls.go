@@ -24,7 +24,7 @@ type controls struct {
 func (s *scheduler) beginControl(run runner.Run) *runner.Pending {
 	run.Trial.Purpose = trial.Control
 	// A baseline has the same Run as its guess, so the controls of the head start count.
-	c, key := s.controls, fmt.Sprintln(run.At.Baseline.Run, run.Trial.InputEnd, run.Trial.LeftOut, run.Trial.Pair, run.At.Spec.Wait)
+	c, key := s.controls, fmt.Sprintln(run.At.Baseline.Run, run.Trial.InputEnd, run.Trial.LeftOut, run.Trial.Pair, run.At.Spec.Wait, run.Script == play.BatchControl)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if n := len(c.tries[key]); n > 0 {
@@ -39,6 +39,15 @@ func (s *scheduler) beginControl(run runner.Run) *runner.Pending {
 
 // control returns the outputs of a run without faults, or nil if it fails.
 func (s *scheduler) control(run runner.Run) compare.Run {
+	r := s.recordControl(run)
+	if r == nil {
+		return nil
+	}
+	return r.Outputs
+}
+
+// recordControl returns nil if the run fails.
+func (s *scheduler) recordControl(run runner.Run) *recording.Recording {
 	run.Check = func(r *recording.Recording) error {
 		if r.Ending != recording.Completed {
 			return errors.New("the control has not completed")
@@ -49,7 +58,21 @@ func (s *scheduler) control(run runner.Run) compare.Run {
 	if err != nil {
 		return nil
 	}
-	return r.Outputs
+	return r
+}
+
+// heldBack returns how many records a service leaves unwritten without faults, if its input lacks the last one.
+// For example, a consumer writes 15 records in batches of 5, so no other run without faults shows that it needs full batches.
+func (s *scheduler) heldBack(b *baseline.Baseline) int {
+	end := b.BeforeLastOutput()
+	if end == 0 {
+		return 0
+	}
+	r := s.recordControl(s.runOf(b, play.BatchControl, trial.Trial{InputEnd: end}))
+	if r == nil || r.Outputs == nil {
+		return 0
+	}
+	return b.CountWaiting(recording.ProgressOf(r))
 }
 
 // lateOutputs plays a service without faults, as with a longer --wait. It returns nil if that fails.

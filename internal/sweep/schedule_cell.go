@@ -188,6 +188,10 @@ func (s *scheduler) playOnce(ctx context.Context, b *baseline.Baseline, t trial.
 		rec.Late = s.lateOutputs(b, wait)
 		r = result.Judge(rec, b, s.policy)
 	}
+	if !r.Breaks && slices.ContainsFunc(r.Problems, func(p result.Problem) bool { return p.IsOpen && p.AwaitsInput() }) {
+		rec.HeldBack = s.heldBack(b)
+		r = result.Judge(rec, b, s.policy)
+	}
 	if s.recorded != nil {
 		s.recorded(rec)
 	}

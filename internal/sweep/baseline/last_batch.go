@@ -59,6 +59,31 @@ func (b *Baseline) TailOf(s recording.Progress) map[int]bool {
 	return tail
 }
 
+// CountWaiting returns how many records of TailOf have an output without faults.
+func (b *Baseline) CountWaiting(s recording.Progress) (n int) {
+	if s.InputEnd > 0 {
+		s.Fed = s.Fed[:s.InputEnd]
+	}
+	sinks := b.SinksByRecord()
+	for input := range b.TailOf(s) {
+		if len(sinks[input]) > 0 {
+			n++
+		}
+	}
+	return n
+}
+
+// BeforeLastOutput returns the number of records before the last one that has an output without faults.
+// If all batches of the whole input are full, then the last batch of those records lacks one.
+func (b *Baseline) BeforeLastOutput() int {
+	for input, sinks := range slices.Backward(b.SinksByRecord()) {
+		if len(sinks) > 0 {
+			return input
+		}
+	}
+	return 0
+}
+
 func countCommitted(s recording.Progress) (n int) {
 	for input := range s.Fed {
 		if s.IsCommitted(input) {

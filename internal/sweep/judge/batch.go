@@ -28,6 +28,14 @@ func doubtAboutBatch(short *shortfall.Shortfall, r *recording.Recording, sink st
 	return nil
 }
 
+// AwaitsInput reports whether a problem is undecided because its records may wait for a full batch. Recording.HeldBack can decide that.
+func (p *Problem) AwaitsInput() bool { return p.awaitsInput }
+
+// leavesUsualBatch reports whether no more records wait at the end of a run than the program leaves waiting without faults.
+func leavesUsualBatch(short *shortfall.Shortfall, r *recording.Recording) bool {
+	return r.HeldBack > 0 && short.Base.CountWaiting(short.Progress) <= r.HeldBack
+}
+
 // writesLoneRecord reports whether the program needs no full batch to write to a sink, as this run or one without faults has shown.
 func writesLoneRecord(b *baseline.Baseline, r *recording.Recording, sink string) bool {
 	if b.Alone != nil && writesFirstAlone(b.Alone.Acts(), recording.WritesTo(sink, b.AloneRun)) {

@@ -23,6 +23,7 @@ type classified struct {
 	waitsIn  string            // the transit sink in which records of a blocked program wait, or ""
 
 	mayAwaitBatch bool // the run is stuck, but the program is past its bad record
+	leavesBatch   bool // the last records wait for a full batch, as a control shows
 
 	outputs compare.Run // that were compared
 	isWhole bool        // the program has handled the usual input to its end, so the outputs should be as without faults
@@ -68,6 +69,8 @@ func (c *classified) addByFate(short *shortfall.Shortfall, f compare.Finding, r 
 		switch {
 		case fate == shortfall.InBatch && usuallyLeavesBatch: // the last records wait for a full batch without faults, too
 			continue
+		case d == &unfilledBatch && leavesUsualBatch(short, r):
+			c.leavesBatch = true
 		case f.Kind == compare.Waiting && isBlocked: // the blocked process may also be the relay that would send the record
 			c.waitsIn = f.Holder.Sink
 		case d != nil:

@@ -43,6 +43,7 @@ func problemsOfEnding(decision *Decision, r *recording.Recording, b *baseline.Ba
 		return []Problem{{Outcome: cell.Hung, IsWrong: true, Text: "the program did not finish: " + r.Detail, Advice: "read its output; if it only needs longer, raise --timeout"}}
 	case r.Ending == recording.Stuck:
 		return []Problem{stuckAtGap(r)}
+	case differences.leavesBatch && !hasNewWorkAfterStop(r): // it was silent because its batch was not full
 	case neededRestart && commitsBehindWork(r):
 		decision.Notes = append(decision.Notes, note.Note{Name: note.LowCommit, Text: "after a fault, the program's last commit is behind work that it has finished, " +
 			"so a restart repeats that work: commit up to the first unfinished record, and not the record that has finished last"})
@@ -75,29 +76,45 @@ func firstFailure(r *recording.Recording, b *baseline.Baseline) string {
 	return ""
 }
 
-// commitsBehindWork reports whether the process that seemed to stall had made all writes, and had then committed a lower offset.
-func commitsBehindWork(r *recording.Recording) bool {
-	commits := slices.Concat(r.Trace.Commits, r.Trace.Rewinds)
-	stop := slices.IndexFunc(r.Acts, isStopWithoutFault)
-	if stop < 0 || r.Failing != nil || len(r.Acts) >= trace.MaxActs {
-		return false
-	}
-	type write struct {
-		input        int
-		shape, topic string
-	}
-	isDone, lastWrite := map[write]bool{}, 0.0
-	for i, a := range r.Acts {
+// A write is the work for one input record in one place.
+type write struct {
+	input        int
+	shape, topic string
+}
+
+// writesOf returns the writes of some acts that have had their effect, and when the last one has ended.
+func writesOf(acts []trace.Act) (all map[write]bool, last float64) {
+	all = map[write]bool{}
+	for _, a := range acts {
+		if !a.Writes || !a.Applied {
+			continue
+		}
 		for _, input := range a.Inputs {
-			switch w := (write{input, a.Shape, a.Topic}); {
-			case !a.Writes || !a.Applied:
-			case i < stop:
-				isDone[w], lastWrite = true, a.Ended
-			case !isDone[w]:
-				return false // the restart was needed for this work
-			}
+			all[write{input, a.Shape, a.Topic}], last = true, a.Ended
 		}
 	}
+	return all, last
+}
+
+// hasNewWorkAfterStop reports whether the program may have needed the restart for some of its work.
+func hasNewWorkAfterStop(r *recording.Recording) bool {
+	stop := slices.IndexFunc(r.Acts, isStopWithoutFault)
+	if stop < 0 || r.Failing != nil || len(r.Acts) >= trace.MaxActs {
+		return true
+	}
+	before, _ := writesOf(r.Acts[:stop])
+	all, _ := writesOf(r.Acts)
+	return len(all) > len(before)
+}
+
+// commitsBehindWork reports whether the process that seemed to stall had made all writes, and had then committed a lower offset.
+func commitsBehindWork(r *recording.Recording) bool {
+	if hasNewWorkAfterStop(r) {
+		return false
+	}
+	commits := slices.Concat(r.Trace.Commits, r.Trace.Rewinds)
+	stop := slices.IndexFunc(r.Acts, isStopWithoutFault)
+	isDone, lastWrite := writesOf(r.Acts[:stop])
 	for w := range isDone {
 		isBehind := func(c trace.Commit) bool {
 			isAfterWork := lastWrite <= c.Seconds && c.Seconds < r.Acts[stop].Seconds

@@ -138,7 +138,7 @@ func compareOutputs(decision *Decision, r *recording.Recording, b *baseline.Base
 	comparesAll := rules.Compare == nil // otherwise the fault has its own comparison
 	endsEarlyOnPurpose := rules.EndsAtCommit || hasShorterInput(r)
 	hasFinalAmounts := isCompleted && !differences.isBehind && !endsEarlyOnPurpose
-	usuallyLeavesBatch := len(b.Tail) > 0
+	usuallyLeavesBatch := len(b.Tail) > 0 || differences.leavesBatch
 	mayLeaveAmountsOut := !comparesAll || usuallyLeavesBatch
 	if hasFinalAmounts && mayLeaveAmountsOut {
 		decision.Notes = append(decision.Notes, unjudgedNotes(r, b, short.Findings)...)

@@ -82,6 +82,9 @@ type Recording struct {
 
 	Late *Late `json:",omitempty"` // nil unless the run has outputs that may only have come late
 
+	// HeldBack is how many records have waited for a full batch in a run without faults, see play.BatchControl. Mostly there is no such run.
+	HeldBack int `json:",omitempty"`
+
 	Purpose      trial.Purpose `json:",omitempty"`
 	Requests     *RequestRun   `json:",omitempty"` // with --requests
 	DeadLetter   *DeadLetter   `json:",omitempty"` // in the cell dead-letter
