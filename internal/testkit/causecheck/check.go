@@ -44,7 +44,7 @@ func (s *Sweep) Check(r *result.Result) (report Report) {
 	for i := range r.Cells {
 		c := &r.Cells[i]
 		for j := range c.Problems {
-			if p := &c.Problems[j]; p.IsBug() {
+			if p := &c.Problems[j]; p.IsBug() && p.IsWrong { // what only --forbid makes a bug has no cause
 				report.Bugs++
 				s.checkProblem(&report, r, c, p)
 			} else if e := s.evidenceOf(c, p, false); e.Recording != nil {

@@ -222,6 +222,10 @@ var causes = []claim{
 	says(`the transaction was aborted`, func(e *evidence) bool { return e.Cell.Fault == "aborted" }),
 
 	// Applications.
+	says(`(?:the program|\S+) sent the event of .* before it retried that of .*, which has the same key`, func(e *evidence) bool {
+		second := e.Requests.Exchanges[e.Requests.Lag.Second].Began
+		return e.has(is(trace.Written), hasFailed, between(0, second)) && e.has(is(trace.Written), func(a trace.Act) bool { return a.Applied }, after(second))
+	}),
 	says(`(?:^|the other request, )[A-Z]+ /.*? (got (?:no response|\d+)(?: without a confirmation)?(?: after a retry)?|was not sent)(?:, and \d+ without faults)?`, func(e *evidence) bool {
 		return slices.ContainsFunc(e.Requests.Exchanges, func(x recording.Exchange) bool { return x.String() == e.words[1] })
 	}),

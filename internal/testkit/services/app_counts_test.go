@@ -29,6 +29,7 @@ var appAdvice = []struct {
 	}},
 	{"respond only after the work is stored", func(d *appDesign) bool { return d.Flow == queueInMemory }},
 	{"send the same key and value in each attempt", func(d *appDesign) bool { return d.Flow == sendThenCommit }},
+	{"turn on idempotence", (*appDesign).hasAvoidableRepeats},
 	{"a record may come again: make the effect idempotent", func(d *appDesign) bool { return !d.Idempotent }},
 }
 

@@ -132,10 +132,25 @@ const recordsFailure onFailure = "records-failed"
 
 func (d *appDesign) hasRelay() bool { return d.Flow == viaOutbox || d.Flow == queueInTable }
 
+// hasAvoidableRepeats reports whether only the producer's setting puts an event into the topic twice, and no worker shows that it is dropped.
+// With a relay or an idempotency key, a kill repeats events anyway, so their readers have to expect that.
+func (d *appDesign) hasAvoidableRepeats() bool {
+	return d.PlainProducer && d.Books == "" && !d.hasRelay() && d.Idempotency == ""
+}
+
 func (d *appDesign) String() string { return strings.TrimSpace(simtest.Settings(*d)) }
 
 // flaws returns what is wrong with a design. It goes by the choices alone.
-func (d *appDesign) flaws() (all []flaw) {
+func (d *appDesign) flaws() []flaw {
+	all := d.chosenFlaws()
+	if d.hasAvoidableRepeats() {
+		all = append(all, "sends an event again without idempotence")
+	}
+	return all
+}
+
+// chosenFlaws returns the flaws that an even seed lacks, and of which an odd seed has one.
+func (d *appDesign) chosenFlaws() (all []flaw) {
 	hasWorker := d.Books != ""
 	for _, f := range []struct {
 		flaw
@@ -159,6 +174,7 @@ func (d *appDesign) flaws() (all []flaw) {
 		{"checks for a repeat, then books", d.ChecksFirst},
 		{"skips the record after a bad one", d.AtBadRecord == skipsNextToo},
 		{"reads above its last id", d.AboveLastID},
+		{"sends a later row before a failed one", d.GoesOn},
 		{"keeps its claims", d.KeepsClaims},
 		{"overwrites the stock", d.ReadsStock == overwritesStock},
 		{"skips a failed write", d.OnFailure == skipsFailure},
@@ -170,11 +186,11 @@ func (d *appDesign) flaws() (all []flaw) {
 	return all
 }
 
-// appDesignOf returns a correct design for an even seed, and one with a single flaw for an odd seed.
+// appDesignOf returns a design without a chosen flaw for an even seed, and with a single one for an odd seed.
 func appDesignOf(seed uint64) *appDesign {
 	r := rand.New(rand.NewPCG(seed, 1))
 	for {
-		if d := anyAppDesign(r, styleOf(seed)); len(d.flaws()) == int(seed%2) {
+		if d := anyAppDesign(r, styleOf(seed)); len(d.chosenFlaws()) == int(seed%2) {
 			d.AtBadRecord = simtest.OneOf(r, "", "", exitsOnBad, insistsOnBad)
 			d.Lease *= simtest.OneOf[time.Duration](r, 1, 100)
 			if d.hasRelay() {

@@ -1,13 +1,12 @@
 package services
 
 import (
-	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/cell"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/note"
+	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
 
@@ -21,12 +20,9 @@ func TestOvertakenRetryOfRelay(t *testing.T) {
 				Books: booksBalance, KeepsLast: true, Idempotent: true, Commits: afterRecord, OnFailure: retries,
 			}
 			r := sweepApp(t, d, cell.Lag)
-			if len(r.Cells) != 2 || !r.Passed() {
-				t.Fatalf("want two cells, and a pass:\n%s", r)
-			}
-			hasNote := slices.ContainsFunc(r.Notes, func(n note.Note) bool { return n.Name == cell.Lag })
-			if hasNote != goesOn || strings.Contains(r.String(), "before it retried") != goesOn {
-				t.Errorf("want the note and its cause only for a relay that goes on:\n%s", r)
+			want := map[bool]result.State{true: result.Failed, false: result.Passed}[goesOn]
+			if len(r.Cells) != 2 || r.State() != want || strings.Contains(r.String(), "before it retried") != goesOn {
+				t.Errorf("want two cells, and a bug with its cause only for a relay that goes on:\n%s", r)
 			}
 		})
 	}

@@ -10,7 +10,7 @@ func refOf(n int) string { return fmt.Sprintf("o-%02d", n) }
 // A trail is what a run has of one order.
 type trail struct {
 	rows, bookings int
-	events         []string // their different ids
+	events         []string // their different ids, and the copies that their readers need not expect
 	isQueued       bool     // in the outbox
 	isUnread       bool     // the group has not committed an event
 	isGivenUp      bool     // the worker has stored its failure, or it is a dead letter
@@ -22,7 +22,7 @@ func (w *appWorld) trailOf(ref string) trail {
 	t.isQueued = slices.ContainsFunc(db.where("outbox", "sent_at", ""), func(r row) bool { return w.eventOf(r["payload"]).Ref == ref && !w.app.isPassed(db, r) })
 	for _, r := range w.read(ordersTopic, 0) {
 		e := w.eventOf(string(r.Value))
-		if e.Ref == ref && !slices.Contains(t.events, e.ID) {
+		if e.Ref == ref && (w.app.hasAvoidableRepeats() || !slices.Contains(t.events, e.ID)) {
 			t.events = append(t.events, e.ID)
 		}
 		t.isUnread = t.isUnread || e.Ref == ref && r.Offset >= next

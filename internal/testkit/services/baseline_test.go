@@ -36,7 +36,7 @@ func TestBaseline(t *testing.T) {
 	}{
 		{"the same", skips, cells, true, []string{"has no new bug; 1 is still there", "still there  " + lost + "a failed call or write", "[known]"}},
 		{"corrected", design{Key: true}, cells, true, []string{"has no new bug; 1 is gone", "gone      " + lost}},
-		{"corrected with a stall", design{OnFailure: staysStuck, Key: true}, cells, true, []string{"1 is gone", "new, but allowed  stalled, after a failed call"}},
+		{"corrected with a stall", design{OnFailure: staysStuck, Key: true}, cells, false, []string{"UNDECIDED in", "gone       " + lost, "--allow stalled"}},
 		{"a cell is left out", design{Key: true}, []string{"STORE/before/cut/1"}, true, []string{"1 was not tried", "not tried  " + lost}},
 		{"another output", design{Sink: toTable, Key: true}, cells, true, []string{"1 was not tried"}},
 		{"a second bug", design{OnFailure: skipsFailure, Key: true, Latest: true}, cells, false, []string{"has 1 new bug; 1 is still there", lost + "a stop or handover (bug 1)\n"}},

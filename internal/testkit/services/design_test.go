@@ -147,7 +147,23 @@ func (d *design) String() string { return strings.TrimSpace(simtest.Settings(*d)
 type flaw string
 
 // flaws returns what is wrong with a design. It goes by the choices alone.
-func (d *design) flaws() (all []flaw) {
+func (d *design) flaws() []flaw { return slices.Concat(d.chosenFlaws(), d.stalls()) }
+
+// stalls returns the flaws that leave work undone until the next start. A seed of either sort may have them.
+func (d *design) stalls() (all []flaw) {
+	canFail := d.Sink != toFile
+	if d.OnFailure == staysStuck && canFail {
+		all = append(all, "hangs after a failed write")
+	}
+	skips := d.OnFailure == skipsFailure && canFail || d.IgnoresBody || d.SkipsDeadLetter
+	if skips && d.Commits == never {
+		all = append(all, "skips a record until its next start")
+	}
+	return all
+}
+
+// chosenFlaws returns the flaws that an even seed lacks, and of which an odd seed has one.
+func (d *design) chosenFlaws() (all []flaw) {
 	if d.Flaw != "" {
 		return []flaw{d.Flaw}
 	}
@@ -183,11 +199,11 @@ func (d *design) flaws() (all []flaw) {
 	return all
 }
 
-// designOf returns a correct design for an even seed, and one with a single flaw for an odd seed, because several are easier to find.
+// designOf returns a design without a chosen flaw for an even seed. An odd seed has a single one, because several are easier to find.
 func designOf(seed uint64) *design {
 	r, more := rand.New(rand.NewPCG(seed, 0)), rand.New(rand.NewPCG(seed, 1))
 	for {
-		if d := anyDesign(r).refine(more, styleOf(seed)); len(d.flaws()) == int(seed%2) {
+		if d := anyDesign(r).refine(more, styleOf(seed)); len(d.chosenFlaws()) == int(seed%2) {
 			callsFail := d.Sink != toTopic && d.Sink != toFile && d.Commits != never && !d.StaysBroken
 			if callsFail && slices.Contains([]onFailure{skipsFailure, movesFailure, exitsAtFailure}, d.OnFailure) {
 				d.Retries = simtest.OneOf(more, 0, 0, 2, 9)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
 
@@ -26,26 +27,26 @@ func TestExcusesOfServices(t *testing.T) {
 		name, cell string
 		design     design
 		want       cell.Outcome
-		breaks     bool
+		state      result.State
 		says       string
 	}{
-		{"an audit row excuses no loss", cut, design{style: style{Audit: true}, Sink: toTable, Key: true, OnFailure: skipsFailure}, cell.Lost, true, "failed, too"},
-		{"nor does a metric", "fatal", design{style: style{Metrics: namesFailure}, Sink: toTopic, OnFailure: skipsFailure}, cell.Lost, true, "failed, too"},
-		{"an audit row is printed", cut, design{style: style{Audit: true}, Sink: toTable, Key: true}, cell.ExactlyOnce, false, "is not compared (to fail for this: --forbid differs)"},
-		{"a dead letter has the value", cut, design{Sink: toTable, Key: true, OnFailure: movesFailure}, cell.Moved, false, "counts as moved"},
-		{"a balance lacks a dead letter", cut, design{Sink: toBalance, Key: true, OnFailure: movesFailure}, cell.Moved, false, "counts as moved"},
-		{"a dead letter fails", "dead-letter", design{OnBad: movesBad, SkipsDeadLetter: true, Key: true}, cell.Lost, true, ""},
+		{"an audit row excuses no loss", cut, design{style: style{Audit: true}, Sink: toTable, Key: true, OnFailure: skipsFailure}, cell.Lost, result.Failed, "failed, too"},
+		{"nor does a metric", "fatal", design{style: style{Metrics: namesFailure}, Sink: toTopic, OnFailure: skipsFailure}, cell.Lost, result.Failed, "failed, too"},
+		{"an audit row is printed", cut, design{style: style{Audit: true}, Sink: toTable, Key: true}, cell.ExactlyOnce, result.Passed, "is not compared (to fail for this: --forbid differs)"},
+		{"a dead letter has the value", cut, design{Sink: toTable, Key: true, OnFailure: movesFailure}, cell.Moved, result.Passed, "counts as moved"},
+		{"a balance lacks a dead letter", cut, design{Sink: toBalance, Key: true, OnFailure: movesFailure}, cell.Moved, result.Passed, "counts as moved"},
+		{"a dead letter fails", "dead-letter", design{OnBad: movesBad, SkipsDeadLetter: true, Key: true}, cell.Lost, result.Failed, ""},
 
-		{"an invoice of 0 in a topic", cut, design{Sink: toTopic, Rate: 3, DefaultsRate: true, AtLeastOnce: true}, cell.WrongValue, true, "is 0, and"},
-		{"in --effects", cut, design{Sink: toFile, Key: true, Rate: 3, DefaultsRate: true}, cell.WrongValue, true, "do not go on with a default"},
-		{"in a call", cut, design{Key: true, Rate: 1, DefaultsRate: true}, cell.WrongValue, true, ""},
-		{"a count of attempts is printed", "fatal", design{style: style{Attempts: true}, Sink: toTopic}, cell.ExactlyOnce, false, "differs after a fault"},
+		{"an invoice of 0 in a topic", cut, design{Sink: toTopic, Rate: 3, DefaultsRate: true, AtLeastOnce: true}, cell.WrongValue, result.Failed, "is 0, and"},
+		{"in --effects", cut, design{Sink: toFile, Key: true, Rate: 3, DefaultsRate: true}, cell.WrongValue, result.Failed, "do not go on with a default"},
+		{"in a call", cut, design{Key: true, Rate: 1, DefaultsRate: true}, cell.WrongValue, result.Failed, ""},
+		{"a count of attempts is printed", "fatal", design{style: style{Attempts: true}, Sink: toTopic}, cell.ExactlyOnce, result.Passed, "differs after a fault"},
 
-		{"at least once allows a repeated amount", "STORE/after/cut/2", design{Sink: toBalance, Rate: 3, AtLeastOnce: true}, cell.WrongValue, false, "repeated work explains it"},
+		{"at least once allows a repeated amount", "STORE/after/cut/2", design{Sink: toBalance, Rate: 3, AtLeastOnce: true}, cell.WrongValue, result.Passed, "repeated work explains it"},
 		{"also if its writes are taken for polls", "fetch/after/sigterm",
-			design{Sink: toBalance, AtLeastOnce: true, Commits: never, Counts: true, Works: timedBatches, BatchSize: 5, FlushAfter: 2300 * time.Millisecond}, cell.WrongValue, false, ""},
-		{"but not a lost one", "offset_commit/after/kill", design{Sink: toBalance, Rate: 3, AtLeastOnce: true, Commits: beforeWork}, cell.WrongValue, true, ""},
-		{"nor one that no repeat has written", cut, design{Sink: toTable, AtLeastOnce: true, AddsAtRetry: true}, cell.WrongValue, true, ""},
+			design{Sink: toBalance, AtLeastOnce: true, Commits: never, Counts: true, Works: timedBatches, BatchSize: 5, FlushAfter: 2300 * time.Millisecond}, cell.WrongValue, result.Undecided, ""},
+		{"but not a lost one", "offset_commit/after/kill", design{Sink: toBalance, Rate: 3, AtLeastOnce: true, Commits: beforeWork}, cell.WrongValue, result.Failed, ""},
+		{"nor one that no repeat has written", cut, design{Sink: toTable, AtLeastOnce: true, AddsAtRetry: true}, cell.WrongValue, result.Failed, ""},
 	} {
 		for language, s := range styles {
 			t.Run(c.name+" in "+language, func(t *testing.T) {
@@ -53,8 +54,8 @@ func TestExcusesOfServices(t *testing.T) {
 				d := plain(c.design)
 				d.style = s.with(d.style)
 				r := sweepDesign(t, d, only(c.cell+firstKind))
-				if len(r.Cells) != 1 || r.Cells[0].Outcome != c.want || r.Passed() == c.breaks || r.ledgers[0].isBroken() != c.breaks || !strings.Contains(r.String(), c.says) {
-					t.Errorf("want %s, breaks=%v, and %q:\n%s", c.want, c.breaks, c.says, r)
+				if len(r.Cells) != 1 || r.Cells[0].Outcome != c.want || r.State() != c.state || r.ledgers[0].isBroken() != (c.state == result.Failed) || !strings.Contains(r.String(), c.says) {
+					t.Errorf("want %s, %s, and %q:\n%s", c.want, c.state, c.says, r)
 				}
 			})
 		}
@@ -124,7 +125,8 @@ func TestStatusWithoutFlag(t *testing.T) {
 		d := withOutbox(appDesign{style: styles[c.language], Books: c.books, Confirms: c.confirms, Idempotent: true, OnFailure: recordsFailure})
 		o := d.options(t, "worker:STORE/before/cut")
 		o.GivenUp = nil
-		if r := sweepModel(t, d, o); !r.Passed() || r.Cells[0].Outcome != c.want || strings.Contains(r.String(), "use --given-up") != (c.want == cell.Undecided) {
+		r, isOpen := sweepModel(t, d, o), c.want == cell.Undecided
+		if r.Broken > 0 || r.Passed() == isOpen || r.Cells[0].Outcome != c.want || strings.Contains(r.String(), "use --given-up") != isOpen {
 			t.Errorf("want %s:\n%s", c.want, r)
 		}
 	}

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
 )
 
 // This file has what is saved of the sweep of one seed, and compares two sweeps.
@@ -22,12 +24,15 @@ const (
 
 // The values of the verdict.
 const (
-	correctPassed, correctFailed = "correct passes", "correct fails"
-	wrongPassed, wrongFailed     = "wrong passes", "wrong fails"
+	correctPassed, correctOpen, correctFailed = "correct passes", "correct undecided", "correct fails"
+	wrongPassed, wrongOpen, wrongFailed       = "wrong passes", "wrong undecided", "wrong fails"
+
+	correctOpenInLag = "correct undecided in lag" // and nowhere else. Only its user knows whether that order of the input can happen
 )
 
-// A cell's value is its outcome, then breaksMark if it breaks, then its mistake after mistakeMark: "lost!", or "exactly once, missed-loss".
-const breaksMark, mistakeMark = "!", ", "
+// A cell's value is its outcome, then breaksMark if it breaks or openMark if it leaves the sweep undecided, then its mistake after mistakeMark:
+// "lost!", "stalled?", or "exactly once, missed-loss".
+const breaksMark, openMark, mistakeMark = "!", "?", ", "
 
 func isCell(subject string) bool { return strings.Contains(subject, "/") }
 
@@ -41,6 +46,8 @@ func factsOf(s *swept, sc score) facts {
 		value := string(c.Outcome)
 		if c.Breaks {
 			value += breaksMark
+		} else if c.IsOpen {
+			value += openMark
 		}
 		if m := s.ledgers[i].mistakeIn(c); m != "" {
 			value += mistakeMark + string(m)
@@ -51,15 +58,28 @@ func factsOf(s *swept, sc score) facts {
 }
 
 func verdictOf(s *swept) string {
-	switch isCorrect := s.model.flaws() == nil; {
-	case isCorrect && s.Passed():
-		return correctPassed
-	case isCorrect:
-		return correctFailed
-	case s.Passed():
-		return wrongPassed
+	if s.model.flaws() != nil {
+		return map[result.State]string{result.Passed: wrongPassed, result.Undecided: wrongOpen, result.Failed: wrongFailed}[s.State()]
 	}
-	return wrongFailed
+	if s.State() == result.Undecided && s.openBesideLag() == nil {
+		return correctOpenInLag
+	}
+	return map[result.State]string{result.Passed: correctPassed, result.Undecided: correctOpen, result.Failed: correctFailed}[s.State()]
+}
+
+// openBesideLag returns the cells and notes that leave a sweep undecided, apart from the lags of the input.
+func (s *swept) openBesideLag() (names []string) {
+	for i := range s.Cells {
+		if c := &s.Cells[i]; c.IsOpen && !breaksOrder(c) {
+			names = append(names, c.Name()+"="+string(c.Outcome))
+		}
+	}
+	for _, n := range s.Notes {
+		if n.IsOpen {
+			names = append(names, n.Name)
+		}
+	}
+	return names
 }
 
 func (f facts) of(subject string) []string {
@@ -133,16 +153,17 @@ func (c change) String() string {
 
 // direction compares the worst values before and after a change.
 func (c change) direction() string {
-	worst := func(values []string) int {
-		return merit(c.subject, slices.MinFunc(values, func(a, b string) int { return cmp.Compare(merit(c.subject, a), merit(c.subject, b)) }))
-	}
-	switch was, now := worst(c.was), worst(c.now); {
+	switch was, now := merit(c.subject, worstOf(c.subject, c.was)), merit(c.subject, worstOf(c.subject, c.now)); {
 	case now > was:
 		return "better"
 	case now < was:
 		return "worse"
 	}
 	return "other"
+}
+
+func worstOf(subject string, values []string) string {
+	return slices.MinFunc(values, func(a, b string) int { return cmp.Compare(merit(subject, a), merit(subject, b)) })
 }
 
 // merit is higher for a better value.
@@ -152,6 +173,8 @@ func merit(subject, value string) int {
 	}
 	switch {
 	case subject == verdictKey && (value == correctFailed || value == wrongPassed):
+		return -2
+	case subject == verdictKey && (value == correctOpen || value == wrongOpen):
 		return -1
 	case strings.Contains(value, mistakeMark):
 		return -1

@@ -66,7 +66,7 @@ func TestAdviceNamesNoGivenFlag(t *testing.T) {
 func TestDeadLetterWithoutGroup(t *testing.T) {
 	tier.Need(t, tier.EndToEnd)
 	r := sweepDesign(t, plain(design{Key: true, Assigns: true, Commits: never, OnBad: movesBad, SkipsDeadLetter: true}), only("dead-letter"))
-	if !r.Passed() || r.Undecided != 1 {
+	if r.State() != result.Undecided || r.Undecided != 1 {
 		t.Error(r)
 	}
 }

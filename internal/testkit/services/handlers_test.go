@@ -162,7 +162,7 @@ func (d *design) handlerInputs(t *testing.T) (flags []string) {
 	return flags
 }
 
-// handlersOf returns a correct design for an even seed. For an odd seed, one handler has one flaw.
+// handlersOf returns a design without a chosen flaw for an even seed. For an odd seed, one handler has one flaw.
 func handlersOf(seed uint64) *design {
 	r := rand.New(rand.NewPCG(seed, 3))
 	h := handlers{Handlers: 1 + r.IntN(len(eventTypes)), By: simtest.OneOf(r, byTopic, byField, byHeader, byState), Depends: r.IntN(3) == 0}
@@ -181,7 +181,7 @@ func handlersOf(seed uint64) *design {
 	for {
 		d := anyDesign(r).refine(r, styleOf(seed))
 		d.Filters, d.Joins, d.Records = false, false, len(h.handlerOf)
-		if d.flaws() == nil && (h.Flaw == "" || d.allowsOnly(h.Flaw)) {
+		if d.chosenFlaws() == nil && (h.Flaw == "" || d.allowsOnly(h.Flaw)) {
 			d.handlers = h
 			return d
 		}
@@ -191,7 +191,7 @@ func handlersOf(seed uint64) *design {
 // allowsOnly reports whether a handler can have a flaw, and then has no other.
 func (d *design) allowsOnly(f flaw) bool {
 	flawed := *d
-	return handlerFlaws[f](&flawed) && slices.Equal(flawed.flaws(), []flaw{f})
+	return handlerFlaws[f](&flawed) && slices.Equal(flawed.chosenFlaws(), []flaw{f})
 }
 
 // rarePasses is wrongPasses for a flaw in a rare handler.

@@ -105,7 +105,7 @@ func (s *service) publishBatch(batch []*kgo.Record) {
 	}
 }
 
-// layoutOf returns a correct design for an even seed, and one with a single flaw for an odd seed.
+// layoutOf returns a design without a chosen flaw for an even seed, and with a single one for an odd seed.
 // Four seeds in a row have the same kind of layout, so that each kind is as often wrong as correct, with each kind of names.
 func layoutOf(seed uint64) *design {
 	r := rand.New(rand.NewPCG(seed, 5))
@@ -125,7 +125,7 @@ func layoutOf(seed uint64) *design {
 	for {
 		d := anyDesign(r).refine(r, styleOf(seed))
 		d.layout, d.Joins = l, false
-		if !d.fitsLayout() || len(d.flaws()) != ownFlaws {
+		if !d.fitsLayout() || len(d.chosenFlaws()) != ownFlaws {
 			continue
 		}
 		if h.Flaw != "" && !d.allowsOnly(h.Flaw) {

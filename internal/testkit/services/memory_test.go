@@ -12,6 +12,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge/cause"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/note"
+	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -137,8 +138,8 @@ func TestMemory(t *testing.T) {
 				if !slices.Equal(got, []cause.Mistake{want}) {
 					t.Errorf("the wrong service has the bugs %q, want %s:\n%s", got, want, s)
 				}
-				if s = sweepDesign(t, withMemory(seed, kind, false), nil); !s.Passed() {
-					t.Errorf("the right service fails:\n%s", s)
+				if s = sweepDesign(t, withMemory(seed, kind, false), nil); s.State() == result.Failed || s.openBesideLag() != nil {
+					t.Errorf("the right service does not pass, apart from a lag of its input:\n%s", s)
 				}
 			})
 		}

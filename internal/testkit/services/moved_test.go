@@ -10,7 +10,7 @@ import (
 )
 
 func TestMoved(t *testing.T) {
-	const late, some = "records that arrive after a fault is over", "good records are moved in "
+	const late, forbidden = "records that arrive after a fault is over", "this fails because of --forbid moved"
 	for _, c := range []struct {
 		name, cell string
 		design     design
@@ -18,12 +18,12 @@ func TestMoved(t *testing.T) {
 		passes     bool
 		says, not  string
 	}{
-		{"it never connects again", "STORE/before/cut/1", design{OnFailure: movesFailure, StaysBroken: true}, nil, true, late, some},
-		{"it never produces again", "fatal", design{Sink: toTopic, OnFailure: movesFailure, StaysBroken: true}, nil, true, late, some},
+		{"it never connects again", "STORE/before/cut/1", design{OnFailure: movesFailure, StaysBroken: true}, nil, true, late, forbidden},
+		{"it never produces again", "fatal", design{Sink: toTopic, OnFailure: movesFailure, StaysBroken: true}, nil, true, late, forbidden},
 		{"it moves one record", "STORE/before/cut/1", design{OnFailure: movesFailure}, nil, true, "moved", late},
 		{"it moves one record after a Produce", "fatal", design{Sink: toTopic, OnFailure: movesFailure}, nil, true, "moved", late},
-		{"that is forbidden", "STORE/before/cut/1", design{OnFailure: movesFailure}, []string{"moved"}, false, some + "STORE/before/cut/1", late},
-		{"it moves only a bad record", "garbage", design{OnBad: movesBad}, []string{"moved"}, true, "exactly once", some},
+		{"that is forbidden", "STORE/before/cut/1", design{OnFailure: movesFailure}, []string{"moved"}, false, forbidden, late},
+		{"it moves only a bad record", "garbage", design{OnBad: movesBad}, []string{"moved"}, true, "exactly once", forbidden},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
@@ -54,8 +54,8 @@ func TestForbidMovedInApplication(t *testing.T) {
 			o := d.options(t, name)
 			o.Forbid = []string{c.forbid}
 			r := sweepModel(t, d, o)
-			isNamed := strings.Contains(r.String(), "good records are moved in "+name)
-			if len(r.Cells) != 1 || r.Cells[0].Outcome != c.want || r.Broken > 0 || r.Passed() != c.passes || isNamed == c.passes {
+			isNamed := strings.Contains(r.String(), "this fails because of --forbid moved")
+			if len(r.Cells) != 1 || r.Cells[0].Outcome != c.want || r.Cells[0].Breaks == c.passes || r.Passed() != c.passes || isNamed == c.passes {
 				t.Errorf("want %s, and passes=%v:\n%s", c.want, c.passes, r)
 			}
 		})

@@ -37,84 +37,86 @@ func TestRules(t *testing.T) {
 		name, cell string
 		design     design
 		want       cell.Outcome
-		breaks     bool
+		state      result.State
 		says       string
 	}{
-		{"a second group commits what the first has not done", "garbage", design{Counts: true, OnBad: stopsAtBad, Key: true}, cell.Blocked, false, ""},
-		{"the same after a failed call", "STORE/before/cut/1", design{Counts: true, OnFailure: retriesLater, RetryAfter: 8 * s, Key: true}, cell.ExactlyOnce, false, ""},
-		{"only the second group commits, and the next start fetches below that", "garbage", design{Counts: true, Commits: never, OnBad: stopsAtBad, Key: true}, cell.Blocked, false, "blocks its partition"},
+		{"a second group commits what the first has not done", "garbage", design{Counts: true, OnBad: stopsAtBad, Key: true}, cell.Blocked, result.Passed, ""},
+		{"the same after a failed call", "STORE/before/cut/1", design{Counts: true, OnFailure: retriesLater, RetryAfter: 8 * s, Key: true}, cell.ExactlyOnce, result.Passed, ""},
+		{"only the second group commits, and the next start fetches below that", "garbage", design{Counts: true, Commits: never, OnBad: stopsAtBad, Key: true}, cell.Blocked, result.Passed, "blocks its partition"},
 		{"it commits so rarely that the run ends before the block is certain", "empty-object",
-			design{Commits: timerDone, CommitEvery: 30 * time.Second, Startup: 7 * time.Second, OnBad: stopsAtBad, Sink: toTable, Key: true, Partitions: 3}, cell.Blocked, false, "blocks its partition"},
+			design{Commits: timerDone, CommitEvery: 30 * time.Second, Startup: 7 * time.Second, OnBad: stopsAtBad, Sink: toTable, Key: true, Partitions: 3}, cell.Blocked, result.Passed, "blocks its partition"},
 		{"it is blocked, and only a run without faults shows that it needs no full batch", "garbage",
-			design{Startup: 33 * s, OnBad: stopsAtBad, Sink: toTable, Key: true, Graceful: true, Records: 11, Partitions: 2}, cell.Blocked, false, "blocks its partition"},
+			design{Startup: 33 * s, OnBad: stopsAtBad, Sink: toTable, Key: true, Graceful: true, Records: 11, Partitions: 2}, cell.Blocked, result.Passed, "blocks its partition"},
 		{"it is blocked after writing a lone record that two groups have fetched", "empty-object",
 			design{Counts: true, Works: timedBatches, BatchSize: 4, FlushAfter: 4 * s, Startup: 36 * s, OnBad: stopsAtBad, Sink: toTable, Key: true, Graceful: true, Records: 15, Partitions: 3},
-			cell.Blocked, false, "blocks its partition"},
+			cell.Blocked, result.Passed, "blocks its partition"},
 		{"the second group has committed all while the first is still at work", "garbage",
-			design{Counts: true, Commits: never, Sink: toBalance, WorkTime: 300 * time.Millisecond, Graceful: true, AtLeastOnce: true, Records: 14, Partitions: 2}, cell.ExactlyOnce, false, ""},
-		{"only the second group commits", "garbage", design{Counts: true, Commits: never, Latest: true, OnBad: stopsAtBad, Key: true}, cell.Undecided, false, "never commits"},
+			design{Counts: true, Commits: never, Sink: toBalance, WorkTime: 300 * time.Millisecond, Graceful: true, AtLeastOnce: true, Records: 14, Partitions: 2}, cell.ExactlyOnce, result.Undecided, ""},
+		{"only the second group commits", "garbage", design{Counts: true, Commits: never, Latest: true, OnBad: stopsAtBad, Key: true}, cell.Undecided, result.Undecided, "never commits"},
 
-		{"a retry after 12 s", "STORE/before/cut/1", design{OnFailure: retriesLater, RetryAfter: 12 * s, Key: true}, cell.ExactlyOnce, false, ""},
-		{"ten attempts heal a cut", "STORE/before/cut/1", design{OnFailure: skipsFailure, Retries: 9, Key: true}, cell.ExactlyOnce, false, ""},
-		{"but no outage", "STORE/before/outage", design{OnFailure: skipsFailure, Retries: 9, Key: true}, cell.Lost, true, "after several attempts had failed"},
-		{"a commit on a timer does not end it", "STORE/before/outage", design{OnFailure: retriesAside, RetryAfter: s / 2, Key: true}, cell.Lost, true, "a kill"},
-		{"a backoff outlasts it", "STORE/before/outage", design{OnFailure: retriesLater, RetryAfter: 3 * s, Key: true}, cell.ExactlyOnce, false, "a longer outage"},
-		{"a dead letter after the last attempt", "STORE/before/outage", design{Sink: toTable, OnFailure: movesFailure, Retries: 2, Key: true}, cell.Moved, false, ""},
-		{"a retry after a minute", "STORE/before/cut/1", design{OnFailure: retriesLater, RetryAfter: 60 * s, Key: true}, cell.Stalled, false, "if it retries later"},
-		{"a retry after 3 s charges twice", "STORE/after/cut/1", design{Works: inPool, OnFailure: retriesLater, RetryAfter: 3 * s}, cell.Duplicated, true, "after a call had failed"},
-		{"so does a restart", "STORE/after/cut/1", design{Works: inPool, OnFailure: staysStuck}, cell.Duplicated, true, "read again"},
-		{"an error inside status 200", "response", design{HasResponse: true, IgnoresBody: true, Key: true}, cell.Lost, true, "status 200 of --response"},
-		{"it reads the body", "STORE/before/response/1", design{HasResponse: true, Works: timedBatches, BatchSize: 4, FlushAfter: 5 * s, Key: true}, cell.ExactlyOnce, false, ""},
-		{"a retry from memory", "STORE/before/cut/1", design{OnFailure: retriesAside, RetryAfter: 3 * s, Key: true}, cell.Lost, true, "after a kill, a restart, a silence of 5s and SIGTERM"},
+		{"a retry after 12 s", "STORE/before/cut/1", design{OnFailure: retriesLater, RetryAfter: 12 * s, Key: true}, cell.ExactlyOnce, result.Passed, ""},
+		{"ten attempts heal a cut", "STORE/before/cut/1", design{OnFailure: skipsFailure, Retries: 9, Key: true}, cell.ExactlyOnce, result.Passed, ""},
+		{"but no outage", "STORE/before/outage", design{OnFailure: skipsFailure, Retries: 9, Key: true}, cell.Lost, result.Failed, "after several attempts had failed"},
+		{"a commit on a timer does not end it", "STORE/before/outage", design{OnFailure: retriesAside, RetryAfter: s / 2, Key: true}, cell.Lost, result.Failed, "a kill"},
+		{"a backoff outlasts it", "STORE/before/outage", design{OnFailure: retriesLater, RetryAfter: 3 * s, Key: true}, cell.ExactlyOnce, result.Passed, "a longer outage"},
+		{"a dead letter after the last attempt", "STORE/before/outage", design{Sink: toTable, OnFailure: movesFailure, Retries: 2, Key: true}, cell.Moved, result.Passed, ""},
+		{"a retry after a minute", "STORE/before/cut/1", design{OnFailure: retriesLater, RetryAfter: 60 * s, Key: true}, cell.ExactlyOnce, result.Passed, ""},
+		{"a retry after 90 s", "STORE/before/cut/1", design{OnFailure: retriesLater, RetryAfter: 90 * s, Key: true}, cell.Stalled, result.Undecided, "if it retries later"},
+		{"a retry after 3 s charges twice", "STORE/after/cut/1", design{Works: inPool, OnFailure: retriesLater, RetryAfter: 3 * s}, cell.Duplicated, result.Failed, "after a call had failed"},
+		{"so does a restart", "STORE/after/cut/1", design{Works: inPool, OnFailure: staysStuck}, cell.Duplicated, result.Failed, "read again"},
+		{"an error inside status 200", "response", design{HasResponse: true, IgnoresBody: true, Key: true}, cell.Lost, result.Failed, "status 200 of --response"},
+		{"it reads the body", "STORE/before/response/1", design{HasResponse: true, Works: timedBatches, BatchSize: 4, FlushAfter: 5 * s, Key: true}, cell.ExactlyOnce, result.Passed, ""},
+		{"a retry from memory", "STORE/before/cut/1", design{OnFailure: retriesAside, RetryAfter: 3 * s, Key: true}, cell.Lost, result.Failed, "after a kill, a restart, a silence of 5s and SIGTERM"},
 
-		{"a skip without commits", "produce/before/fatal", design{Sink: toTopic, Commits: never, OnFailure: skipsFailure, AtLeastOnce: true}, cell.Duplicated, false, "skipped a record"},
-		{"a relay that is stuck", "fatal", design{Sink: toOutbox, RelayEvery: s / 2, OnFailure: staysStuck, Key: true}, cell.Stalled, false, ""},
-		{"the same with rows that stay", "fatal", design{Sink: toMarkedOutbox, RelayEvery: s / 2, OnFailure: staysStuck, Key: true}, cell.Stalled, false, ""},
-		{"a relay that never gets its turn", "garbage", design{Sink: toOutbox, RelayEvery: 2 * s, OnBad: exitsAtBad, Key: true}, cell.Blocked, false, `wait in table "outbox"`},
-		{"a relay that skips a row", "fatal", design{Sink: toOutbox, RelayEvery: s / 2, OnFailure: skipsFailure, Key: true}, cell.Lost, true, "a restart"},
-		{"a slow relay", "backlog", design{Sink: toMarkedOutbox, RelayEvery: 5 * s, Key: true}, cell.ExactlyOnce, false, `topic invoices, by number (1 for each record)`},
-		{"two relays without a lock", "side-by-side", design{Sink: toOutbox, RelayEvery: s, RunsTwice: true, SharesOutbox: true, Key: true}, cell.Duplicated, true, "the note doubled is forbidden"},
-		{"two relays with a leader", "side-by-side", design{Sink: toOutbox, RelayEvery: s, RunsTwice: true, Partitions: 2, Key: true}, cell.ExactlyOnce, false, ""},
-		{"two instances that commit late", "side-by-side", design{Commits: timerDone, CommitEvery: 30 * s, RunsTwice: true, Partitions: 2, AtLeastOnce: true}, cell.ExactlyOnce, false, ""},
-		{"two instances without a group", "side-by-side", design{Assigns: true, Commits: never, RunsTwice: true}, cell.Duplicated, true, "although nothing had failed"},
-		{"a dead letter", "STORE/before/cut/1", design{Sink: toTable, OnFailure: movesFailure, Key: true}, cell.Moved, false, ""},
+		{"a skip without commits", "produce/before/fatal", design{Sink: toTopic, Commits: never, OnFailure: skipsFailure, AtLeastOnce: true}, cell.Stalled, result.Undecided, "skipped a record"},
+		{"a relay that is stuck", "fatal", design{Sink: toOutbox, RelayEvery: s / 2, OnFailure: staysStuck, Key: true}, cell.Stalled, result.Undecided, ""},
+		{"the same with rows that stay", "fatal", design{Sink: toMarkedOutbox, RelayEvery: s / 2, OnFailure: staysStuck, Key: true}, cell.Stalled, result.Undecided, ""},
+		{"a relay that never gets its turn", "garbage", design{Sink: toOutbox, RelayEvery: 2 * s, OnBad: exitsAtBad, Key: true}, cell.Blocked, result.Passed, `wait in table "outbox"`},
+		{"a relay that skips a row", "fatal", design{Sink: toOutbox, RelayEvery: s / 2, OnFailure: skipsFailure, Key: true}, cell.Lost, result.Failed, "a restart"},
+		{"a slow relay", "backlog", design{Sink: toMarkedOutbox, RelayEvery: 5 * s, Key: true}, cell.ExactlyOnce, result.Passed, `topic invoices, by number (1 for each record)`},
+		{"two relays without a lock", "side-by-side", design{Sink: toOutbox, RelayEvery: s, RunsTwice: true, SharesOutbox: true, Key: true}, cell.Duplicated, result.Failed, "the note doubled is forbidden"},
+		{"two relays with a leader", "side-by-side", design{Sink: toOutbox, RelayEvery: s, RunsTwice: true, Partitions: 2, Key: true}, cell.ExactlyOnce, result.Passed, ""},
+		{"two instances that commit late", "side-by-side", design{Commits: timerDone, CommitEvery: 30 * s, RunsTwice: true, Partitions: 2, AtLeastOnce: true}, cell.ExactlyOnce, result.Passed, ""},
+		{"two instances without a group", "side-by-side", design{Assigns: true, Commits: never, RunsTwice: true}, cell.Duplicated, result.Failed, "although nothing had failed"},
+		{"a dead letter", "STORE/before/cut/1", design{Sink: toTable, OnFailure: movesFailure, Key: true}, cell.Moved, result.Passed, ""},
 
-		{"a dead letter that fails is skipped", "dead-letter", design{OnBad: movesBad, SkipsDeadLetter: true, Key: true}, cell.Lost, true, `not in "orders.DLT"`},
-		{"the same in a table", "dead-letter", design{Sink: toTable, OnBad: movesBad, BadToTable: true, SkipsDeadLetter: true, Key: true}, cell.Lost, true, `table "dead_letters"`},
-		{"the same with a commit on a timer", "dead-letter", design{OnBad: movesBad, SkipsDeadLetter: true, Commits: timerDone, CommitEvery: 30 * s, Key: true}, cell.Lost, true, ""},
-		{"it is written again", "dead-letter", design{OnBad: movesBad, Key: true}, cell.ExactlyOnce, false, ""},
-		{"it is written to a table again", "dead-letter", design{Sink: toTable, OnBad: movesBad, BadToTable: true, Key: true}, cell.ExactlyOnce, false, ""},
-		{"a bad record is only logged", "dead-letter", design{Key: true}, cell.NotReached, false, ""},
+		{"a dead letter that fails is skipped", "dead-letter", design{OnBad: movesBad, SkipsDeadLetter: true, Key: true}, cell.Lost, result.Failed, `not in "orders.DLT"`},
+		{"the same in a table", "dead-letter", design{Sink: toTable, OnBad: movesBad, BadToTable: true, SkipsDeadLetter: true, Key: true}, cell.Lost, result.Failed, `table "dead_letters"`},
+		{"the same with a commit on a timer", "dead-letter", design{OnBad: movesBad, SkipsDeadLetter: true, Commits: timerDone, CommitEvery: 30 * s, Key: true}, cell.Lost, result.Failed, ""},
+		{"it is written again", "dead-letter", design{OnBad: movesBad, Key: true}, cell.ExactlyOnce, result.Passed, ""},
+		{"it is written to a table again", "dead-letter", design{Sink: toTable, OnBad: movesBad, BadToTable: true, Key: true}, cell.ExactlyOnce, result.Passed, ""},
+		{"a bad record is only logged", "dead-letter", design{Key: true}, cell.NotReached, result.Passed, ""},
 
 		{"a bad record counts for a batch, so the last one is never full", "empty-object",
-			design{layout: layout{Layout: batchedOutputs}, Works: fullBatches, BatchSize: 4, Records: 12, Sink: toTopic, OnBad: batchesBad}, cell.Undecided, false, "past the bad record"},
-		{"the same with an output for each record", "garbage", design{Works: fullBatches, BatchSize: 4, OnBad: batchesBad, Key: true}, cell.Undecided, false, "past the bad record"},
-		{"the same with a timer, as advised", "garbage", design{Works: timedBatches, BatchSize: 4, FlushAfter: 3 * s, OnBad: batchesBad, Key: true}, cell.ExactlyOnce, false, ""},
+			design{layout: layout{Layout: batchedOutputs}, Works: fullBatches, BatchSize: 4, Records: 12, Sink: toTopic, OnBad: batchesBad}, cell.Undecided, result.Passed, "past the bad record"},
+		{"the same with an output for each record", "garbage", design{Works: fullBatches, BatchSize: 4, OnBad: batchesBad, Key: true}, cell.Undecided, result.Passed, "past the bad record"},
+		{"the same with a timer, as advised", "garbage", design{Works: timedBatches, BatchSize: 4, FlushAfter: 3 * s, OnBad: batchesBad, Key: true}, cell.ExactlyOnce, result.Passed, ""},
 		{"the same batches stop at it", "empty-object",
-			design{layout: layout{Layout: batchedOutputs}, Works: fullBatches, BatchSize: 4, Records: 12, Sink: toTopic, OnBad: stopsAtBad}, cell.Blocked, false, "blocks its partition"},
+			design{layout: layout{Layout: batchedOutputs}, Works: fullBatches, BatchSize: 4, Records: 12, Sink: toTopic, OnBad: stopsAtBad}, cell.Blocked, result.Passed, "blocks its partition"},
 		{"a batch is committed before the bad record comes", "empty-object",
-			design{Commits: timerFetched, CommitEvery: s, Works: fullBatches, BatchSize: 3, OnBad: stopsAtBad, Sink: toTable, Key: true}, cell.Lost, true, "the cause is unknown"},
-		{"committed records are dropped, and the last one blocks", "garbage", design{Commits: oneShort, OnBad: dropsBatch, Key: true}, cell.Lost, true, `"o-02" to "o-11"`},
-		{"an exit at a bad record, and a start at the end", "garbage", design{Commits: afterBatch, Latest: true, OnBad: exitsAtBad, Key: true}, cell.Lost, true, "began at a later offset"},
+			design{Commits: timerFetched, CommitEvery: s, Works: fullBatches, BatchSize: 3, OnBad: stopsAtBad, Sink: toTable, Key: true}, cell.Lost, result.Failed, "the cause is unknown"},
+		{"committed records are dropped, and the last one blocks", "garbage", design{Commits: oneShort, OnBad: dropsBatch, Key: true}, cell.Lost, result.Failed, `"o-02" to "o-11"`},
+		{"an exit at a bad record, and a start at the end", "garbage", design{Commits: afterBatch, Latest: true, OnBad: exitsAtBad, Key: true}, cell.Lost, result.Failed, "began at a later offset"},
 
-		{"the last batch is not full", "gaps", design{Works: fullBatches, BatchSize: 5, Partitions: 2, Commits: afterBatch, Key: true}, cell.ExactlyOnce, false, "may wait for a full batch"},
-		{"the same after a kill", "fetch/after/kill", design{Works: fullBatches, BatchSize: 5, Partitions: 2, Commits: afterBatch, Key: true}, cell.ExactlyOnce, false, ""},
-		{"only a kill leaves a rest", "offset_commit/after/kill", design{Works: fullBatches, BatchSize: 4, Key: true}, cell.Undecided, false, "only full batches"},
-		{"a timer commits a batch that is not full", "alone", design{Works: fullBatches, BatchSize: 4, Commits: timerFetched, CommitEvery: 5 * s, Key: true}, cell.Lost, true, `"o-01"`},
-		{"the timer commits only what is done", "alone", design{Works: fullBatches, BatchSize: 4, Commits: timerDone, CommitEvery: 5 * s, Key: true}, cell.NotReached, false, ""},
-		{"a timer writes the batch first", "alone", design{Works: timedBatches, BatchSize: 4, FlushAfter: 2 * s, Commits: timerDone, CommitEvery: 5 * s, Key: true}, cell.ExactlyOnce, false, ""},
-		{"records are filtered out", "backlog", design{Filters: true, Key: true}, cell.ExactlyOnce, false, `no output names orders "o-03" (line 3), "o-08" (line 8)`},
-		{"each record is written twice", "backlog", design{WritesTwice: true}, cell.ExactlyOnce, false, "(to fail for this: --forbid twice)"},
-		{"no group", "backlog", design{Assigns: true, Commits: never, Key: true}, cell.ExactlyOnce, false, "reads its whole input again at each start (to fail for this: --forbid uncommitted)"},
+		{"the last batch is not full", "gaps", design{Works: fullBatches, BatchSize: 5, Partitions: 2, Commits: afterBatch, Key: true}, cell.ExactlyOnce, result.Passed, "may wait for a full batch"},
+		{"the same after a kill", "fetch/after/kill", design{Works: fullBatches, BatchSize: 5, Partitions: 2, Commits: afterBatch, Key: true}, cell.ExactlyOnce, result.Passed, ""},
+		{"only a kill leaves a rest", "offset_commit/after/kill", design{Works: fullBatches, BatchSize: 4, Key: true}, cell.ExactlyOnce, result.Passed, ""},
+		{"a rest that no batch explains", "STORE/after/kill/1", design{OnFailure: staysStuck, Key: true, RejectsRepeat: true, Sink: toTable, Records: 3}, cell.Undecided, result.Undecided, "also after a restart"},
+		{"a timer commits a batch that is not full", "alone", design{Works: fullBatches, BatchSize: 4, Commits: timerFetched, CommitEvery: 5 * s, Key: true}, cell.Lost, result.Failed, `"o-01"`},
+		{"the timer commits only what is done", "alone", design{Works: fullBatches, BatchSize: 4, Commits: timerDone, CommitEvery: 5 * s, Key: true}, cell.NotReached, result.Passed, ""},
+		{"a timer writes the batch first", "alone", design{Works: timedBatches, BatchSize: 4, FlushAfter: 2 * s, Commits: timerDone, CommitEvery: 5 * s, Key: true}, cell.ExactlyOnce, result.Passed, ""},
+		{"records are filtered out", "backlog", design{Filters: true, Key: true}, cell.ExactlyOnce, result.Passed, `no output names orders "o-03" (line 3), "o-08" (line 8)`},
+		{"each record is written twice", "backlog", design{WritesTwice: true}, cell.ExactlyOnce, result.Passed, "(to fail for this: --forbid twice)"},
+		{"no group", "backlog", design{Assigns: true, Commits: never, Key: true}, cell.ExactlyOnce, result.Passed, "reads its whole input again at each start (to fail for this: --forbid uncommitted)"},
 
-		{"a join", "ahead", design{Joins: true, Key: true}, cell.ExactlyOnce, false, "each input file is fed after the program has handled the one before"},
-		{"a join that commits first", "offset_commit/after/kill", design{Joins: true, Commits: beforeWork, Key: true}, cell.Lost, true, ""},
+		{"a join", "ahead", design{Joins: true, Key: true}, cell.ExactlyOnce, result.Passed, "each input file is fed after the program has handled the one before"},
+		{"a join that commits first", "offset_commit/after/kill", design{Joins: true, Commits: beforeWork, Key: true}, cell.Lost, result.Failed, ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
 			r := sweepDesign(t, plain(c.design), only(c.cell+firstKind))
-			if len(r.Cells) != 1 || r.Cells[0].Outcome != c.want || r.Passed() == c.breaks || !strings.Contains(r.String(), c.says) {
-				t.Errorf("want %s, breaks=%v, and %q:\n%s", c.want, c.breaks, c.says, r)
+			if len(r.Cells) != 1 || r.Cells[0].Outcome != c.want || r.State() != c.state || !strings.Contains(r.String(), c.says) {
+				t.Errorf("want %s, %s, and %q:\n%s", c.want, c.state, c.says, r)
 			}
 		})
 	}
@@ -131,10 +133,10 @@ func TestLastBatchOfSilentGroup(t *testing.T) {
 }
 
 func TestForbidUndecided(t *testing.T) {
-	r := sweepDesign(t, plain(design{Works: fullBatches, BatchSize: 4, Key: true}), func(o *sweep.Options) {
-		o.Only, o.Forbid = []string{"offset_commit/*/kill"}, []string{"undecided"}
+	r := sweepDesign(t, plain(design{Counts: true, Commits: never, Latest: true, OnBad: stopsAtBad, Key: true}), func(o *sweep.Options) {
+		o.Only, o.Forbid = []string{"garbage"}, []string{"undecided"}
 	})
-	if r.Passed() || r.Broken > 0 || r.Undecided != 1 || !strings.Contains(r.String(), "1 cell is undecided (this fails because of --forbid undecided)") {
+	if r.State() != result.Failed || r.Broken != 1 || !strings.Contains(r.String(), "this fails because of --forbid undecided") {
 		t.Error(r)
 	}
 }
@@ -142,7 +144,7 @@ func TestForbidUndecided(t *testing.T) {
 func TestForbidShiftedBatch(t *testing.T) {
 	d := design{layout: layout{Layout: batchedOutputs}, Works: fullBatches, BatchSize: 4, Records: 12, Sink: toTopic, OnBad: batchesBad}
 	r := sweepDesign(t, plain(d), func(o *sweep.Options) {
-		o.Only, o.Forbid = []string{"garbage"}, []string{"undecided", "any-block"}
+		o.Only, o.Forbid = []string{"garbage"}, []string{"undecided", "blocked"}
 	})
 	if !r.Passed() || r.Cells[0].Outcome != cell.Undecided {
 		t.Errorf("want a pass with an undecided cell:\n%s", r)
@@ -168,7 +170,7 @@ func TestInputOrder(t *testing.T) {
 	tier.Need(t, tier.EndToEnd)
 	t.Run("a cell feeds an order before its customer", func(t *testing.T) {
 		r := sweepDesign(t, plain(design{Joins: true, Key: true, LateCustomer: true, Partitions: 2}), only("handover"))
-		if !r.Passed() || r.InOrder || r.Cells[0].Outcome != cell.Undecided || !strings.Contains(r.String(), "does not happen if each input file is whole before the next") ||
+		if r.State() != result.Undecided || r.InOrder || r.Cells[0].Outcome != cell.Undecided || !strings.Contains(r.String(), "does not happen if each input file is whole before the next") ||
 			!hasNote(r, "topic-order") {
 			t.Error(r)
 		}

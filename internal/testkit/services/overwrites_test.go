@@ -10,10 +10,8 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/cell"
-	"github.com/fencepostmq/fencepost/internal/ended"
 	"github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/report"
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
@@ -122,13 +120,12 @@ func TestHiddenLossIsUntested(t *testing.T) {
 	wantUntested(t, sweepDesign(t, plain(design{Sink: toTopic}), rejects), "its only outputs without faults are dead letters")
 }
 
-// TestOldNamesOfDamage has flags and reports with the names that a sweep gives without snapshots.
+// TestOldNamesOfDamage has reports with the names that a sweep gives without snapshots.
 func TestOldNamesOfDamage(t *testing.T) {
 	for _, c := range []struct {
 		shape
-		old    cell.Outcome
-		allows bool
-	}{{statuses, cell.WrongValue, true}, {deletes, cell.Duplicated, false}} {
+		old cell.Outcome
+	}{{statuses, cell.WrongValue}, {deletes, cell.Duplicated}} {
 		d := overwriting(c.shape, design{OnFailure: skipsFailure})
 		listed := sweepDesign(t, d, func(o *sweep.Options) { o.List = true })
 		pattern := []string{"STORE/before/cut@" + listed.Kinds[len(listed.Kinds)-1].Name}
@@ -143,13 +140,6 @@ func TestOldNamesOfDamage(t *testing.T) {
 		}
 		if r := sweepDesign(t, d, func(o *sweep.Options) { o.Only, o.Earlier = pattern, earlier }); !r.Passed() || r.Changes.Count(result.StillThere) != 1 {
 			t.Errorf("want a known bug:\n%s", r)
-		}
-		allowance, err := sweep.ParseSelector(&spec.Program{}, "*="+string(c.old))
-		if err != nil {
-			t.Fatal(err)
-		}
-		if r := sweepDesign(t, d, func(o *sweep.Options) { o.Only, o.Allow = pattern, []ended.Selector{allowance} }); r.Passed() != c.allows {
-			t.Errorf("with %s allowed, want passed=%v:\n%s", c.old, c.allows, r)
 		}
 	}
 }

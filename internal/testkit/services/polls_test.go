@@ -63,7 +63,7 @@ func pollsOf(seed uint64) (*design, pollKind) {
 		d := anyDesign(r).refine(r, styleOf(seed))
 		commitsFinished := d.Commits == afterRecord || d.Commits == timerDone
 		writesDirectly := d.Sink != toFile && !d.hasOutbox()
-		if d.flaws() != nil || !commitsFinished || !writesDirectly {
+		if d.chosenFlaws() != nil || !commitsFinished || !writesDirectly {
 			continue
 		}
 		d.Joins, d.StaysBroken, d.Partitions = false, false, simtest.OneOf(r, 2, 3)

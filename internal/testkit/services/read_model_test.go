@@ -288,7 +288,7 @@ func (w *world) auditReadModel() *ledger {
 	return l
 }
 
-// readModelOf returns a correct design for an even seed, and one with a single flaw for an odd seed.
+// readModelOf returns a design without a chosen flaw for an even seed, and with a single one for an odd seed.
 func readModelOf(seed uint64) *design {
 	r := rand.New(rand.NewPCG(seed, 4))
 	oneIn := func(n int) bool { return r.IntN(n) == 0 }
@@ -311,7 +311,7 @@ func readModelOf(seed uint64) *design {
 		if oneIn(8) {
 			d.OnFailure, d.RetryAfter = retriesBehind, time.Duration(1+r.IntN(8))*time.Second
 		}
-		if slices.Equal(d.flaws(), want) {
+		if slices.Equal(d.chosenFlaws(), want) {
 			return d.withEvents(r)
 		}
 	}

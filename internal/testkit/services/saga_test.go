@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
 	"github.com/fencepostmq/fencepost/internal/testkit/simtest"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
@@ -44,7 +45,7 @@ func (w *world) isComplete(id string, last output, dead []order) bool {
 	return len(last.of(o)) > 0 && !slices.ContainsFunc(dead, o.isSame)
 }
 
-// sagaOf returns a correct design for an even seed. For an odd seed, the handler of one topic has one flaw.
+// sagaOf returns a design without a chosen flaw for an even seed. For an odd seed, the handler of one topic has one flaw.
 func sagaOf(seed uint64) *design {
 	r := rand.New(rand.NewPCG(seed, 7))
 	g := saga{Chains: 4 + r.IntN(4), AsksForOrder: r.IntN(3) == 0}
@@ -62,7 +63,7 @@ func sagaOf(seed uint64) *design {
 		if d.Works == fullBatches || d.Works == timedBatches {
 			continue // the sweep cannot tell a quiet consumer with a batch from one that is done
 		}
-		if d.flaws() == nil && (h.Flaw == "" || d.allowsOnly(h.Flaw)) {
+		if d.chosenFlaws() == nil && (h.Flaw == "" || d.allowsOnly(h.Flaw)) {
 			d.handlers, d.saga = h, g
 			return d
 		}
@@ -88,15 +89,17 @@ func TestFileOrder(t *testing.T) {
 		design design
 		cell   string
 		want   cell.Outcome
+		state  result.State
 	}{
-		"a restart":                   {design{OnFailure: exitsAtFailure}, "STORE/before/cut/1", cell.ExactlyOnce},
-		"a backlog":                   {design{}, "start/before/backlog/first@1", cell.ExactlyOnce},
-		"a takeover":                  {design{Startup: 30 * time.Second}, "fetch/after/pause", cell.ExactlyOnce},
-		"a long pause before a retry": {design{OnFailure: retriesLater, RetryAfter: 20 * time.Second}, "STORE/before/cut/1", cell.ExactlyOnce},
-		"a dead letter":               {design{OnFailure: movesFailure}, "STORE/before/cut/1", cell.Moved},
-		"a blocked partition":         {design{OnBad: stopsAtBad}, "garbage", cell.Blocked},
-		"a skipped write":             {design{OnFailure: skipsFailure}, "STORE/before/cut/1", cell.Lost},
-		"the first file comes late":   {design{}, "lag", cell.Lost},
+		"a restart":                   {design{OnFailure: exitsAtFailure}, "STORE/before/cut/1", cell.ExactlyOnce, result.Passed},
+		"a backlog":                   {design{}, "start/before/backlog/first@1", cell.ExactlyOnce, result.Passed},
+		"a takeover":                  {design{Startup: 30 * time.Second}, "fetch/after/pause", cell.ExactlyOnce, result.Passed},
+		"a long pause before a retry": {design{OnFailure: retriesLater, RetryAfter: 20 * time.Second}, "STORE/before/cut/1", cell.ExactlyOnce, result.Passed},
+		"a retry after a minute":      {design{OnFailure: retriesLater, RetryAfter: time.Minute, Counts: true}, "STORE/before/cut/1", cell.ExactlyOnce, result.Passed},
+		"a dead letter":               {design{OnFailure: movesFailure}, "STORE/before/cut/1", cell.Moved, result.Passed},
+		"a blocked partition":         {design{OnBad: stopsAtBad}, "garbage", cell.Blocked, result.Passed},
+		"a skipped write":             {design{OnFailure: skipsFailure}, "STORE/before/cut/1", cell.Lost, result.Failed},
+		"the first file comes late":   {design{}, "lag", cell.Lost, result.Undecided},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -106,14 +109,11 @@ func TestFileOrder(t *testing.T) {
 			d.handlers = handlers{Handlers: 2, By: byTopic, handlerOf: []int{0, 0, 0, 0, 1, 1, 1, 1}, hasOwn: []bool{false, true}}
 			s := sweepDesign(t, d, only(c.cell))
 			isBug := c.design.OnFailure == skipsFailure
-			if s.Cells[0].Outcome != c.want || s.Passed() == isBug {
-				t.Fatalf("want %s:\n%s", c.want, s)
+			if s.Cells[0].Outcome != c.want || s.State() != c.state {
+				t.Fatalf("want %s, and %s:\n%s", c.want, c.state, s)
 			}
 			if isBug && (len(s.Cells[0].Problems) != 1 || s.Cells[0].Problems[0].Records != 1) {
 				t.Errorf("want only the loss of the first record of a chain:\n%s", s)
-			}
-			if hasNote(s, cell.Lag) != (c.cell == cell.Lag) {
-				t.Errorf("want the note lag only in its cell:\n%s", s)
 			}
 		})
 	}

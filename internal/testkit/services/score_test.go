@@ -17,7 +17,7 @@ type mistake string
 // The mistakes of a whole sweep.
 const (
 	correctFails     mistake = "correct-fails"
-	correctUndecided mistake = "correct-undecided" // a correct program has an undecided cell
+	correctUndecided mistake = "correct-undecided" // a cell or a note leaves a correct program undecided, apart from a lag of the input
 	wrongPasses      mistake = "wrong-passes"
 	damagePasses     mistake = "damage-passes"     // a wrong program passes with damage in a compared output
 	damageUnreported mistake = "damage-unreported" // the same, and no cell reports that damage
@@ -26,7 +26,7 @@ const (
 	noAdvice         mistake = "no-advice"
 	extraFinding     mistake = "extra-finding" // beyond the first of a wrong program
 	wrongProcess     mistake = "wrong-process" // a finding blames a correct process
-	falseNote        mistake = "false-note"    // a service recovers, and gets the note moved; or a cell warns, and nothing is damaged
+	falseNote        mistake = "false-note"    // a service recovers, and gets the note moved; or a cell shows damage without proof, and nothing is damaged
 	wrongLabel       mistake = "wrong-label"   // the ledger of a correct program has damage
 )
 
@@ -63,11 +63,11 @@ func (s *swept) score() score {
 }
 
 func (s *swept) scoreCorrect(all score) {
-	if !s.Passed() {
+	if s.State() == result.Failed {
 		all.add(correctFails, fmt.Sprint(s.Broken, " cells"))
 	}
-	if s.Undecided > 0 {
-		all.add(correctUndecided, fmt.Sprint(s.Undecided, " cells"))
+	if open := s.openBesideLag(); open != nil {
+		all.add(correctUndecided, strings.Join(open, " "))
 	}
 	for i, l := range s.ledgers {
 		if l.isBroken() && !breaksOrder(&s.Cells[i]) {
