@@ -179,7 +179,7 @@ func checkScenario(ctx context.Context, out *initOutput, p *project.Project) err
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
-	out.list("The program is confined, and cannot reach these servers unless --may-connect allows them (each flag is also a key of the file):", p.Refused)
+	out.list("The program is confined, and cannot reach these servers or change these files (each flag is also a key of the file):", p.Refused)
 	out.list(heading+", so the file may lack something:", failures)
 	out.list("Not read:", p.Unread)
 	out.list("Before you run fencepost sweep:", slices.Concat(p.Missing, p.InputAdvice()))

@@ -67,6 +67,9 @@ func (f *saveFlags) runProducer(cmd *cobra.Command, b *fencepost.Broker, topic s
 	if code != 0 {
 		tell(cmd, "the producer has exited with code %d", code)
 	}
+	if code != 0 && f.lastRefused != "" { // the refusal itself is above the producer's own error
+		tell(cmd, "the likely cause is the refused connection to %s, see above", f.lastRefused)
+	}
 	if code != 0 && f.mayLackDownload {
 		tell(cmd, "%s", confine.BuildFirst)
 	}
@@ -102,6 +105,9 @@ func (f *saveFlags) awaitEnd(ctx context.Context, cmd *cobra.Command, b *fencepo
 func (f *saveFlags) explain(cmd *cobra.Command, to process.Destination) (isBroker bool) {
 	isBroker = seemsBroker(to)
 	f.mayLackDownload = f.mayLackDownload || to.Address.IsValid() && !isBroker
+	if to.File == "" {
+		f.lastRefused = to.String()
+	}
 	tell(cmd, "%s", explainRefusal(to, isBroker))
 	return isBroker
 }

@@ -30,7 +30,8 @@ type saveFlags struct {
 	confines   bool
 	mayConnect []string
 
-	mayLackDownload bool // see confine.Refusal.MayBeDownload
+	lastRefused     string // the address of a server
+	mayLackDownload bool   // see confine.Refusal.MayBeDownload
 }
 
 func (f *saveFlags) register(cmd *cobra.Command) {

@@ -66,6 +66,9 @@ Exit codes:
   fencepost sweep --scenario billing.yaml --list
   fencepost sweep --report sweep.xml -- ./my-producer`,
 		Args: func(cmd *cobra.Command, args []string) error {
+			if cmd.ArgsLenAtDash() > 0 {
+				return fmt.Errorf("unexpected argument %q before --; a scenario file needs --scenario", args[0])
+			}
 			if len(args) > 0 && cmd.ArgsLenAtDash() != 0 {
 				return errMissingProgram
 			}

@@ -126,6 +126,13 @@ func TestSweepUpstream(t *testing.T) {
 	}
 }
 
+func TestSweepArgumentBeforeDashes(t *testing.T) {
+	code, _, stderr := runCommand(t, "sweep", "billing.yaml", "--", os.Args[0])
+	if code != exitError || !strings.Contains(stderr, `unexpected argument "billing.yaml" before --`) {
+		t.Errorf("exit code %d: %s", code, stderr)
+	}
+}
+
 // TestWrongAdvertisedAddress runs a program in front of a cluster whose broker advertises an address where nothing listens.
 func TestWrongAdvertisedAddress(t *testing.T) {
 	cluster := fencepost.RunT(t, fencepost.Listen("127.0.0.1:0=127.0.0.1:1"))

@@ -312,6 +312,9 @@ func TestConfineSQLite(t *testing.T) {
 				}
 				code, stdout, stderr := runToEnd(t, command...)
 				wantMatches(t, stdout+stderr, c.want)
+				if strings.Contains(stdout+stderr, "filters them out") {
+					t.Errorf("a program that has crashed is said to filter its input:\n%s%s", stderr, stdout)
+				}
 				if got := query("select cents from prices"); code != c.code || got != "437" {
 					t.Errorf("exit code %d, and the rows %q:\n%s%s", code, got, stderr, stdout)
 				}
@@ -349,6 +352,9 @@ func TestConfineByDefault(t *testing.T) {
 			}
 			if isConfined {
 				wantMatches(t, stdout+stderr, refused+address+".*--may-connect "+address, "builds the program or downloads")
+			}
+			if isConfined && strings.Contains(line, "--save") {
+				wantMatches(t, stderr, "exited with code 1\n.*the likely cause is the refused connection to "+address)
 			}
 		})
 	}

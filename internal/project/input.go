@@ -12,7 +12,8 @@ import (
 // InputAdvice says how the user gets the input, in sentences with their commands.
 func (p *Project) InputAdvice() (all []string) {
 	if p.Inputs == nil {
-		all = append(all, "name each topic that the program reads under input, with a file of its records")
+		all = append(all, "name each topic that the program reads under input, with a file of its records; "+
+			"or fix what keeps it from reading them, remove "+FileName+", and run init again")
 	}
 	lacking := lists.Filter(p.Inputs, func(topic string) bool {
 		_, err := os.Lstat(topic + ".jsonl")

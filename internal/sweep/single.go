@@ -113,7 +113,7 @@ func (s *session) judgeSingle(ctx context.Context, r *recording.Recording, broke
 		return nil
 	}
 	if !r.Reached {
-		if len(t.None) > 0 && !hasAmounts {
+		if len(t.None) > 0 && !hasAmounts && r.ExitCode == 0 {
 			single.Note = fmt.Sprintf("no output names %d of the %s: %s; no fault fired, so the program probably filters them out or rejects them",
 				len(t.None), text.Plural(single.Input, "input record"), nameRecords(x, t.None))
 		}

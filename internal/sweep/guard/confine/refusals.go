@@ -74,7 +74,7 @@ func (p *Policy) stop(r *Refusal) {
 
 func readOnlyText(file string) string {
 	return fmt.Sprintf("%s is read-only in each run, so that it keeps its content. If the program writes there, give each run its own file: "+
-		"add --setup %s, and give the program the path {dir}/%s with --env or as an argument",
+		"add --setup %s, give the program the path {dir}/%s with --env or as an argument, and let --effects print its rows",
 		file, text.ShellWord("cp "+text.ShellWord(file)+"* {dir}"), filepath.Base(file))
 }
 
@@ -120,7 +120,8 @@ func (p *Policy) explain(r *Refusal) string {
 	if r.isOfCommand {
 		return what + "; to allow it, " + addFlag
 	}
-	return fmt.Sprintf("%s; to allow it, %s; to cause faults at its calls, give the program its address with --dependency NAME=URL", what, addFlag)
+	return fmt.Sprintf("%s; to allow it, %s, and each run repeats its calls; to cause faults at them, give the program its address "+
+		"with --dependency NAME=URL, and for a config file also --template", what, addFlag)
 }
 
 func dependencyText(name string, hasCopies, isOfCommand bool, addFlag string) string {
@@ -128,7 +129,8 @@ func dependencyText(name string, hasCopies, isOfCommand bool, addFlag string) st
 	if isOfCommand {
 		who = "the command of --setup, --effects or --teardown"
 	}
-	advice := fmt.Sprintf("Let %s read that variable, and prefer it to .env, or give it {%s.host} and {%[2]s.port}. If it needs something else at that server, %s", who, name, addFlag)
+	advice := fmt.Sprintf("Let %s read that variable, and prefer it to .env, or give it {%s.host} and {%[2]s.port}, in a config file with --template. "+
+		"If it needs something else at that server, %s", who, name, addFlag)
 	if !hasCopies {
 		return "the server of --dependency " + name + ", past its proxy. " + advice
 	}
