@@ -36,6 +36,7 @@ func TestAgentsPageSize(t *testing.T) {
 const standInJava = `#!/bin/sh
 export DATABASE_URL="${SPRING_DATASOURCE_URL#jdbc:}" PORT="$SERVER_PORT"
 mkdir "$FENCEPOST_DIR/started-$FENCEPOST_PROCESS" 2>/dev/null || echo "warning: the last shutdown was not clean"
+[ -z "$UNNAMED" ] || curl --silent "$UNNAMED"
 case $2 in
   */api.jar) exec ./service api-alone "$FENCEPOST_DIR" commits-first ;;
   */worker.jar) exec ./service api-worker ;;
@@ -59,6 +60,10 @@ func TestAgentsPage(t *testing.T) {
 		t.Fatalf("$ %s\ngot exit code %d (-want +got):\n%s", list, code, diff)
 	}
 
+	unnamed, err := url.Parse(servertest.StartPostgres(t).NewDatabase(t, "select 1"))
+	if err != nil {
+		t.Fatal(err)
+	}
 	var reports []any
 	for _, run := range []struct {
 		flags string
@@ -66,6 +71,7 @@ func TestAgentsPage(t *testing.T) {
 	}{
 		{"--only api:produce/before/kill/POST-orders", 1},
 		{"--only api:produce/after/disconnect/POST-orders --topic unused", 0},
+		{"--only api:produce/before/kill/POST-orders --env UNNAMED=" + unnamed.Host, 3}, // that database might have prevented the loss
 		{"--process api=false", 2},
 	} {
 		output, code := s.bash(t, "rm -f report.json; "+sweep+" "+run.flags)
@@ -79,7 +85,7 @@ func TestAgentsPage(t *testing.T) {
 		reports = append(reports, report)
 	}
 	for _, field := range reportFields(t, text) {
-		if !hasField(reports, strings.Split(field, "[].")) {
+		if !hasField(reports, strings.Split(strings.ReplaceAll(field, "[]", ""), ".")) {
 			t.Errorf("no report has the field %s", field)
 		}
 	}
@@ -138,7 +144,7 @@ func reportFields(t *testing.T, text string) (fields []string) {
 	return fields
 }
 
-// hasField reports whether an object of the list has a field. All names of the path but the last are lists.
+// hasField reports whether an object of the list has a field. All names of the path but the last are lists or objects.
 func hasField(list []any, path []string) bool {
 	return slices.ContainsFunc(list, func(item any) bool {
 		object, _ := item.(map[string]any)
@@ -146,7 +152,10 @@ func hasField(list []any, path []string) bool {
 		if len(path) == 1 {
 			return found
 		}
-		inner, _ := value.([]any)
+		inner, isList := value.([]any)
+		if !isList {
+			inner = []any{value}
+		}
 		return hasField(inner, path[1:])
 	})
 }
