@@ -6,6 +6,8 @@ import (
 	"encoding/binary"
 	"slices"
 	"strings"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency/address"
 )
 
 // This file names the exchanges of a TCP server by their first words. It skips the random bytes of MongoDB, which may look like words.
@@ -21,8 +23,20 @@ const (
 	obstacleTLS        = "TLS hides the calls: turn it off in the driver"
 	obstacleMongoDB    = "compression hides the calls: turn it off in the driver, as by removing compressors from the URL"
 	obstacleMySQL      = "compression hides the calls: turn it off in the driver, as by removing compress or useCompression from the URL"
-	obstacleReplicaSet = "no call was seen, and a replica set sends its drivers past the proxy: add directConnection=true to the URL"
+	obstacleReplicaSet = "no call was seen, and " + ReplicaSetAdvice
 )
+
+// ReplicaSetAdvice is for a driver of MongoDB that connects to the address that the server names.
+const ReplicaSetAdvice = "a replica set sends its drivers past the proxy: add directConnection=true to the URL"
+
+// FollowsReplicaSet reports whether the URL lets a driver of MongoDB leave the proxy.
+func (s Spec) FollowsReplicaSet() bool {
+	return strings.HasPrefix(s.URL, "mongodb://") && !isDirect(address.Split(s.URL))
+}
+
+func isDirect(a address.Address) bool {
+	return slices.ContainsFunc(a.Params, func(p string) bool { return strings.EqualFold(p, "directConnection=true") })
+}
 
 // HidesCalls reports whether an Activity.Obstacle says that the proxy has passed on calls that it could not read.
 func HidesCalls(obstacle string) bool { return obstacle != "" && obstacle != obstacleReplicaSet }
@@ -48,8 +62,7 @@ func isChatter(shape string) bool {
 // inspect reads the first bytes from the server. isGreeting is true if the client has not asked for them.
 func (e *exchanges) inspect(data []byte, isGreeting bool) {
 	e.isMySQL.Store(isGreeting && isMySQLGreeting(data))
-	isDirect := slices.ContainsFunc(e.handler.server.address.Params, func(p string) bool { return strings.EqualFold(p, "directConnection=true") })
-	if bytes.Contains(data, []byte("\x02setName\x00")) && !isDirect { // a field of the response to hello
+	if bytes.Contains(data, []byte("\x02setName\x00")) && !isDirect(e.handler.server.address) { // a field of the response to hello
 		e.setObstacle(obstacleReplicaSet)
 	}
 }

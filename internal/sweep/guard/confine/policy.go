@@ -121,8 +121,8 @@ func (p *Policy) isServerWithoutCopies(to process.Destination) bool {
 	if !to.IsServer() {
 		return false
 	}
-	name, hasCopies := p.RealData.DependencyAt(context.Background(), realdata.Connection{Address: canonical(to.Address), Socket: to.Socket})
-	return name != "" && !hasCopies
+	found, hasCopies := p.RealData.DependencyAt(context.Background(), realdata.Connection{Address: canonical(to.Address), Socket: to.Socket})
+	return found.Name != "" && !hasCopies
 }
 
 // systemSocket matches the sockets through which libc looks up hosts and users, and those of the system's log.

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/fencepostmq/fencepost/internal/lists"
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
 	"github.com/fencepostmq/fencepost/internal/sweep/guard/otherserver"
 	"github.com/fencepostmq/fencepost/internal/sweep/program/process"
 	"github.com/fencepostmq/fencepost/internal/text"
@@ -88,9 +89,9 @@ func (p *Policy) explain(r *Refusal) string {
 		return "probably a container engine. A container cannot be confined: if the program runs in one, add --confine=false; if a command only starts a server in one, " + addFlag
 	}
 	c := connectionTo(r.To)
-	if name, hasCopies := p.RealData.DependencyAt(context.Background(), c); name != "" {
+	if found, hasCopies := p.RealData.DependencyAt(context.Background(), c); found.Name != "" {
 		r.isFatal = true
-		return dependencyText(name, hasCopies, r.isOfCommand, addFlag)
+		return dependencyText(found, hasCopies, r.isOfCommand, addFlag)
 	}
 	shown, isFree := otherserver.Probe(context.Background(), c.Address)
 	r.IsFree = isFree
@@ -124,13 +125,16 @@ func (p *Policy) explain(r *Refusal) string {
 		"with --dependency NAME=URL, and for a config file also --template", what, addFlag)
 }
 
-func dependencyText(name string, hasCopies, isOfCommand bool, addFlag string) string {
-	who := "the program"
+func dependencyText(d dependency.Spec, hasCopies, isOfCommand bool, addFlag string) string {
+	name, who := d.Name, "the program"
 	if isOfCommand {
 		who = "the command of --setup, --effects or --teardown"
 	}
 	advice := fmt.Sprintf("Let %s read that variable, and prefer it to .env, or give it {%s.host} and {%[2]s.port}, in a config file with --template. "+
 		"If it needs something else at that server, %s", who, name, addFlag)
+	if d.FollowsReplicaSet() {
+		advice = "With MongoDB, " + dependency.ReplicaSetAdvice + ". " + advice
+	}
 	if !hasCopies {
 		return "the server of --dependency " + name + ", past its proxy. " + advice
 	}

@@ -136,20 +136,20 @@ func (x *Index) NamesSharedDatabase() bool {
 	return len(x.filter(func(s *server) bool { return s.variable.name != "" && !s.variable.isOnlyHint() && s.isShared() })) > 0
 }
 
-// DependencyAt returns the name of a dependency to whose server a connection leads, or "". It prefers one without copies.
-func (x *Index) DependencyAt(ctx context.Context, c Connection) (name string, hasCopies bool) {
+// DependencyAt returns a dependency to whose server a connection leads, or one without a name. It prefers one without copies.
+func (x *Index) DependencyAt(ctx context.Context, c Connection) (found dependency.Spec, hasCopies bool) {
 	for _, s := range x.serversAt(ctx, c) {
 		if s.dependency == nil {
 			continue
 		}
 		if !s.isCopied() {
-			return s.dependency.Spec().Name, false
+			return s.dependency.Spec(), false
 		}
-		if name == "" {
-			name = s.dependency.Spec().Name
+		if found.Name == "" {
+			found = s.dependency.Spec()
 		}
 	}
-	return name, name != ""
+	return found, found.Name != ""
 }
 
 // DatabaseAt returns the product to which a connection leads, and how each run gets its own. Both are "" unless it seems to be a database.

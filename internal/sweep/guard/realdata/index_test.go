@@ -180,8 +180,8 @@ func TestDependencyAt(t *testing.T) {
 	for want, servers := range map[string][]Server{
 		"DB true": dependencyAt(shop), "DB false": dependencyAt("localhost:5432"), "OWN false": append(dependencyAt(shop), own), " false": dependencyAt("localhost:5433"),
 	} {
-		name, hasCopies := indexOf(t, Program{Servers: servers}, "").DependencyAt(t.Context(), to("127.0.0.1:5432", ""))
-		if got := fmt.Sprint(name, " ", hasCopies); got != want {
+		found, hasCopies := indexOf(t, Program{Servers: servers}, "").DependencyAt(t.Context(), to("127.0.0.1:5432", ""))
+		if got := fmt.Sprint(found.Name, " ", hasCopies); got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}
