@@ -24,7 +24,9 @@ func (f *sweepFlags) repeatCommand(flags *pflag.FlagSet, args []string, r *resul
 	needsSweep := f.program.Requests != "" || len(f.program.Processes) > 0 || f.program.Outage > 0 // a single run lacks these flags
 	// A single run is not confined, so it would reach what the sweep has refused.
 	wasRefused := slices.ContainsFunc(r.Notes, func(n note.Note) bool { return n.Name == note.Refused })
-	if isCompared || finding.ForbiddenBy != "" || needsSweep || wasRefused || f.hasSection || r.Attached {
+	// The single run gets --records, which would turn what is undecided into a failure.
+	isUnproven := finding.IsOpen || finding.ForbiddenBy != ""
+	if isCompared || isUnproven || needsSweep || wasRefused || f.hasSection || r.Attached {
 		return sweepWords(slices.Concat(repeatFlags(r.RepeatOf(finding)), givenFlags(flags, notRepeated...)), args)
 	}
 	words := append([]string{"fencepost", "--seed", fmt.Sprint(r.Seed)}, givenFlags(flags, slices.Concat(notRepeated, []string{"seed", "records", "parallel", "delay", "instances", "repeat", "plain-starts", "max-kinds", "confine", "may-connect"})...)...)

@@ -27,6 +27,17 @@ func TestRepeatApplication(t *testing.T) {
 	}
 }
 
+// A producer with heartbeats has another number of records in each run.
+func TestRepeatUndecidedCount(t *testing.T) {
+	f, flags := parseSweepFlags(t, "--", "./producer")
+	problem := result.Problem{Problem: judge.Problem{Verdict: "wrong_count"}, IsOpen: true}
+	c := &result.CellResult{Cell: cell.Cell{API: "produce"}, Problems: []result.Problem{problem}}
+	got := f.repeatCommand(flags, f.program.Command, &result.Result{Cells: []result.CellResult{*c}}, &result.Finding{Problem: problem, Cells: []string{c.Name()}})
+	if diff := cmp.Diff([]string{"fencepost", "sweep", "--only", c.Name(), "--", "./producer"}, got); diff != "" {
+		t.Errorf("(-want +got)\n%s", diff)
+	}
+}
+
 func TestRepeatFlags(t *testing.T) {
 	got := repeatFlags(result.Repeat{Only: []string{"DB/before/cut/1", "input/before/garbage/first"}, Forbid: []string{"blocked"}})
 	if diff := cmp.Diff([]string{"--only", "DB/before/cut/1", "--only", "input/before/garbage/first", "--forbid", "blocked"}, got); diff != "" {
