@@ -41,8 +41,12 @@ func (s session) report(w io.Writer, b *fencepost.Broker, end ending) error {
 	if !end.cutShort.IsZero() {
 		v = verdict.CutShort(v, end.cutShort.Add(-s.flags.settle))
 	}
-	if s.program != nil && s.program.AnswersDoubts() {
+	switch {
+	case s.program == nil:
+	case s.program.AnswersDoubts():
 		v = verdict.AsWithoutFaults(v, s.program.Uncompared)
+	case s.program.Compared:
+		v = verdict.UnlikeWithoutFaults(v, s.program.Uncompared)
 	}
 	c, code := s.conclude(v, b.Unfired(), end)
 	if s.flags.reportFile == "" {

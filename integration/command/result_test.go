@@ -24,7 +24,7 @@ func TestResultWithInput(t *testing.T) {
 		want  []string
 	}{
 		"a charge that is set again":  {"set", withEffects, 0, []string{"the outputs are as without faults\nPASSED\n"}},
-		"a charge that is added":      {"add", withEffects, 1, []string{"is 874, and 437 without faults", "\nFAILED\n"}},
+		"a charge that is added":      {"add", withEffects, 1, []string{"decided by the comparison", "is 874, and 437 without faults", "\nFAILED\n"}},
 		"no output":                   {"add", kill, 3, []string{"decided by --expect at-least-once", "--effects", "\nUNDECIDED\n"}},
 		"no output, at least once":    {"add", append(kill, "--expect", "at-least-once"), 0, []string{"\nPASSED\n"}},
 		"a producer that still waits": {"relay", []string{"--topic", "charges", "--fault", "drop after produce"}, 3, []string{"\nUNDECIDED: ", "--wait 70s"}},

@@ -29,6 +29,23 @@ func AsWithoutFaults(r Report, uncompared []string) Report {
 	})
 }
 
+// UnlikeWithoutFaults returns the report for a program whose outputs differ from those of a run without faults. No flag is needed to
+// answer the doubts then, except in the topics that were not compared.
+func UnlikeWithoutFaults(r Report, uncompared []string) Report {
+	const byComparison = "the comparison with the runs without faults, below"
+	return revise(r, func(t *Topic) {
+		if slices.Contains(uncompared, t.Name) {
+			return
+		}
+		for i := range t.Doubts {
+			t.Doubts[i].DecidedBy = byComparison
+		}
+		if t.DecidedBy != "" {
+			t.DecidedBy = byComparison
+		}
+	})
+}
+
 // CutShort returns the report for a run that was ended while a client may have been at work. A record that it has last sent
 // after since is pending, because a retry could still have stored or confirmed it.
 func CutShort(r Report, since time.Time) Report {

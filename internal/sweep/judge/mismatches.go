@@ -32,6 +32,9 @@ func mismatches(b *baseline.Baseline, differences *classified, wrongFields []com
 			check, condition, name = "check that value", "if it may differ after a fault", compare.FieldName(m.Sink, m.Field)
 			p.Cause = name + " is not as without faults"
 		}
+		if m.Field != "" && m.Sink == compare.Effects {
+			check += "; if each line is a key and its total, --last effects decides"
+		}
 		p.Advice, p.Offer = offerIgnore(check, condition, name)
 		p.Text = fmt.Sprintf("%s: %s missing and %d extra%s", p.Cause, text.Plural(m.Missing, "output is", "outputs are"), m.Extra, exampleOf(m))
 		if m.Records > 0 {
