@@ -85,7 +85,8 @@ def test_at_least_once():
 
 
 def test_undecided():
-    with pytest.raises(AssertionError, match=r'(?s)expect="at-least-once".*UNDECIDED'), run("disconnect after produce", topics=["orders"]) as broker:
+    undecided = pytest.raises(AssertionError, match=r'(?s)expect="at-least-once".*UNDECIDED')
+    with undecided, run("disconnect after produce", topics=["orders"]) as broker:
         produce(broker, **{"enable.idempotence": True})
         produce(broker)
 
