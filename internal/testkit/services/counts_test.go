@@ -15,7 +15,7 @@ func TestMain(m *testing.M) { simtest.Main(m) }
 
 var serviceSeeds = simulation{
 	name: "services", title: "services", inCI: 16, first: 2000001, seeds: 1000,
-	maxWrongPasses: 25, maxCorrectFails: 3, never: []mistake{damageUnreported, falseNote},
+	maxWrongPasses: 12, maxCorrectFails: 3, never: []mistake{damageUnreported, falseNote},
 }
 
 func TestServices(t *testing.T) {

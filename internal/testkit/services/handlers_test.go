@@ -199,7 +199,7 @@ const rarePasses mistake = "rare-passes"
 
 var handlerSeeds = simulation{
 	name: "handlers", title: "with handlers", inCI: 6, first: 5000001, seeds: 200,
-	maxWrongPasses: 13, maxCorrectFails: 1,
+	maxWrongPasses: 8, maxCorrectFails: 1,
 }
 
 func TestHandlers(t *testing.T) {

@@ -177,7 +177,7 @@ func scoreIn[K ~string](kind K, s *swept) score {
 
 var layoutSeeds = simulation{
 	name: "layouts", title: "lists, binary outputs, headers and batches", inCI: 16, first: 7000001, seeds: 200,
-	maxWrongPasses: 12, maxCorrectFails: 2,
+	maxWrongPasses: 6, maxCorrectFails: 2,
 	never: []mistake{wrongLabel, in(binaryOutputs, correctFails), in(idInHeader, correctFails), in(batchedOutputs, correctFails)},
 }
 

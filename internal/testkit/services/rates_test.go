@@ -15,8 +15,16 @@ import (
 // simulations are in the order of their table in ../README.md.
 var simulations = []simulation{serviceSeeds, retrySeeds, handlerSeeds, readModelSeeds, layoutSeeds, appSeeds, pollSeeds, sagaSeeds}
 
+// results counts the sweeps of the wrong programs of a model, or those of the correct ones.
+type results struct{ passed, undecided, failed int }
+
+func (r results) all() int { return r.passed + r.undecided + r.failed }
+
 // rates are the counts of a model's seeds in .ci/full.
-type rates struct{ wrong, wrongPasses, correct, correctFails int }
+type rates struct {
+	wrong, correct results
+	onlyInLag      int // of the correct ones that are undecided
+}
 
 func (m simulation) rates(t *testing.T, saved *savedResults) (r rates) {
 	for seed := m.first; seed < m.first+uint64(m.seeds); seed++ {
@@ -25,27 +33,39 @@ func (m simulation) rates(t *testing.T, saved *savedResults) (r rates) {
 		case verdicts == nil:
 			t.Fatalf("%s lacks seed %d", m.file(), seed)
 		case slices.Contains(verdicts, wrongPassed):
-			r.wrong, r.wrongPasses = r.wrong+1, r.wrongPasses+1
+			r.wrong.passed++
+		case slices.Contains(verdicts, wrongOpen):
+			r.wrong.undecided++
 		case slices.Contains(verdicts, wrongFailed):
-			r.wrong++
+			r.wrong.failed++
 		case slices.Contains(verdicts, correctFailed):
-			r.correct, r.correctFails = r.correct+1, r.correctFails+1
+			r.correct.failed++
+		case slices.Contains(verdicts, correctOpen):
+			r.correct.undecided++
+		case slices.Contains(verdicts, correctOpenInLag):
+			r.correct.undecided++
+			r.onlyInLag++
 		default:
-			r.correct++
+			r.correct.passed++
 		}
 	}
 	return r
 }
 
+// maxUndecided is the percentage of all correct programs that may be undecided, apart from a lag of the input.
+const maxUndecided = 3
+
 func TestSavedCeilings(t *testing.T) {
+	undecided, correct := 0, 0
 	for _, m := range simulations {
 		saved := m.read(t)
 		r := m.rates(t, saved)
-		if r.wrongPasses > m.maxWrongPasses {
-			t.Errorf("%s: %d wrong programs pass, want at most %d", m.file(), r.wrongPasses, m.maxWrongPasses)
+		undecided, correct = undecided+r.correct.undecided-r.onlyInLag, correct+r.correct.all()
+		if r.wrong.passed > m.maxWrongPasses {
+			t.Errorf("%s: %d wrong programs pass, want at most %d", m.file(), r.wrong.passed, m.maxWrongPasses)
 		}
-		if r.correctFails > m.maxCorrectFails {
-			t.Errorf("%s: %d correct programs fail, want at most %d", m.file(), r.correctFails, m.maxCorrectFails)
+		if r.correct.failed > m.maxCorrectFails {
+			t.Errorf("%s: %d correct programs fail, want at most %d", m.file(), r.correct.failed, m.maxCorrectFails)
 		}
 		for seed := range uint64(m.inCI) {
 			if saved.seeds[seed+1] == nil {
@@ -60,17 +80,23 @@ func TestSavedCeilings(t *testing.T) {
 			}
 		}
 	}
+	if 100*undecided > maxUndecided*correct {
+		t.Errorf("%d of %d correct programs are undecided, want at most %d %%", undecided, correct, maxUndecided)
+	}
 }
 
 func TestPublishedRates(t *testing.T) {
 	var table strings.Builder
 	var passing, failing []float64 // percent
+	undecided, correct := 0, 0
 	varying, all := 0, 0
 	for _, m := range simulations {
 		saved := m.read(t)
 		r := m.rates(t, saved)
-		fmt.Fprintf(&table, "| %s | `%s` | %d of %d | %d of %d |\n", m.title, m.name, r.wrongPasses, r.wrong, r.correctFails, r.correct)
-		passing, failing = append(passing, percent(r.wrongPasses, r.wrong)), append(failing, percent(r.correctFails, r.correct))
+		fmt.Fprintf(&table, "| %s | `%s` | %d | %d | %d | %d | %d (%d) | %d |\n", m.title, m.name,
+			r.wrong.passed, r.wrong.undecided, r.wrong.failed, r.correct.passed, r.correct.undecided, r.onlyInLag, r.correct.failed)
+		passing, failing = append(passing, percent(r.wrong.passed, r.wrong.all())), append(failing, percent(r.correct.failed, r.correct.all()))
+		undecided, correct = undecided+r.correct.undecided, correct+r.correct.all()
 		for _, f := range saved.seeds {
 			all += len(f)
 			for _, values := range f {
@@ -80,8 +106,9 @@ func TestPublishedRates(t *testing.T) {
 			}
 		}
 	}
-	publish(t, "../README.md", `(\| .* \| \d+ of \d+ \| \d+ of \d+ \|\n)+`, table.String())
+	publish(t, "../README.md", `(\| .* \| \d+ \(\d+\) \| \d+ \|\n)+`, table.String())
 	publish(t, "../README.md", `\d+ of the \d+ saved results vary`, fmt.Sprintf("%d of the %d saved results vary", varying, all))
+	publish(t, "../../../README.md", `\d+ % of all correct ones`, fmt.Sprintf("%.0f %% of all correct ones", percent(undecided, correct)))
 	publish(t, "../../../README.md", `\d+ to \d+ % of the wrong ones passed their sweep, and \d+ to \d+ %`,
 		fmt.Sprintf("%.0f to %.0f %% of the wrong ones passed their sweep, and %.0f to %.0f %%", slices.Min(passing), slices.Max(passing), slices.Min(failing), slices.Max(failing)))
 }

@@ -322,7 +322,7 @@ const silentPasses mistake = "silent-passes"
 
 var readModelSeeds = simulation{
 	name: "read_models", title: "read models", inCI: 6, first: 6100001, seeds: 200,
-	maxWrongPasses: 15, maxCorrectFails: 5, never: []mistake{noVerdict, wrongLabel},
+	maxWrongPasses: 10, maxCorrectFails: 4, never: []mistake{noVerdict, wrongLabel},
 }
 
 func TestReadModels(t *testing.T) {
