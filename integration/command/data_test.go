@@ -81,6 +81,29 @@ func TestData(t *testing.T) {
 			t.Errorf("got %+v, error %v", s, err)
 		}
 	})
+	t.Run("a deleted folder ends the broker", func(t *testing.T) {
+		t.Parallel()
+		path := t.TempDir()
+		b := startAtFixedPort(t, "--data", path)
+		if err := os.RemoveAll(path); err != nil {
+			t.Fatal(err)
+		}
+		if code := b.Wait(t); code != 2 || !strings.Contains(b.Stderr.String(), "was deleted or moved while the broker ran") {
+			t.Errorf("got exit code %d and %q", code, b.Stderr.String())
+		}
+	})
+	t.Run("a first start that fails binds no flags", func(t *testing.T) {
+		t.Parallel()
+		path, other := t.TempDir(), startAtFixedPort(t)
+		if code, p := commandtest.Run(t, "--data", path, "--topic", "typo", "--listen", other.kafka); code != 2 {
+			t.Fatalf("got exit code %d and %q", code, p.Stderr.String())
+		}
+		b := &fixedBroker{t: t, kafka: "127.0.0.1:0"}
+		b.start("--data", path, "--brokers", "2", "--topic", "orders")
+		if _, p := commandtest.Run(t, "topics", "--http", b.http); p.Stdout.String() != "orders  1 partition, 0 records\n" {
+			t.Errorf("got the topics %q", p.Stdout.String())
+		}
+	})
 	t.Run("a full disk ends the broker", func(t *testing.T) {
 		t.Parallel()
 		path := t.TempDir()

@@ -2,20 +2,24 @@ package broker
 
 import (
 	"crypto/sha256"
+	"errors"
 	"fmt"
 	"iter"
 	"os"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/fencepostmq/fencepost/internal/broker/config"
 	"github.com/fencepostmq/fencepost/internal/cluster"
 	"github.com/fencepostmq/fencepost/internal/datadir"
+	"github.com/fencepostmq/fencepost/internal/lists"
 	"github.com/google/go-cmp/cmp"
 )
 
 // checkRestore gives the broker of any test a folder, if FENCEPOST_TEST_DATA is set. After the test, a new broker must find the same
 // state in that folder, and again after a snapshot. So each test of this package also looks for a change that is not saved.
+// In virtual time, the broker's timers run first.
 func checkRestore(t testing.TB, b *testBroker) {
 	if os.Getenv("FENCEPOST_TEST_DATA") == "" {
 		return
@@ -23,6 +27,9 @@ func checkRestore(t testing.TB, b *testBroker) {
 	path := t.TempDir()
 	stop := mustRestore(t, b.Broker, path)
 	t.Cleanup(func() {
+		if isVirtualTime() {
+			sleep(allTimers)
+		}
 		stop()
 		if !b.isEdited {
 			wantRestored(t, b.Broker, path)
@@ -30,12 +37,19 @@ func checkRestore(t testing.TB, b *testBroker) {
 	})
 }
 
+// allTimers is enough for the timeouts of members and transactions, and for the compactions that the tests ask for.
+const allTimers = 20 * time.Minute
+
+// isVirtualTime knows that package synctest begins in the year 2000.
+func isVirtualTime() bool { return time.Now().Year() < 2020 }
+
 // wantRestored starts a new broker on the folder of b, which is closed, and compares their states. It does so again after a snapshot.
 func wantRestored(t testing.TB, b *Broker, path string) {
 	t.Helper()
 	want := describeState(b)
 	for _, from := range []string{"log", "snapshot"} {
 		again := New(b.options)
+		again.DisableCompaction(errors.New("its timer would change the state"))
 		stop := mustRestore(t, again, path)
 		got := describeState(again)
 		for name, state := range want {
@@ -109,17 +123,26 @@ func describePartition(all map[string]string, p *partition) {
 	}
 	all[name] = fmt.Sprint(lead.Replicas, p.producers.Memories(), slices.Collect(p.producers.All()), p.producers.Positions(), p.txns.open, p.txns.markers)
 	all[name+" offsets"] = fmt.Sprint(p.log.Start(), p.log.End())
-	all[name+" records"] = fmt.Sprintf("%x %v", hash.Sum(nil), p.txns.aborted)
+	all[name+" records"] = fmt.Sprintf("%x %v", hash.Sum(nil), abortedWithBatches(p))
 	all[name+" leader"] = fmt.Sprint(lead.Leader, lead.Epoch, p.epochs)
-	if p.topic.settings.Load().CompactionDelay() > 0 { // the timer's compactions are not saved
-		all[name+" records"] = notCompared
-	}
 	if p.topic.name == consumerOffsets { // a start appends the present offsets
 		all[name+" records"], all[name+" offsets"] = notCompared, notCompared
 	}
 	if lead.Leader == cluster.NoLeader { // a start elects one
 		all[name+" leader"] = notCompared
 	}
+}
+
+// abortedWithBatches leaves out the transactions whose batches a compaction has removed. They hide nothing, and a snapshot lacks them.
+func abortedWithBatches(p *partition) []abortedTxn {
+	if !p.topic.settings.Load().Compact {
+		return p.txns.aborted
+	}
+	var offsets []int64
+	for batch := range p.log.Batches(p.log.End()) {
+		offsets = append(offsets, firstOffsetOf(batch))
+	}
+	return lists.Filter(p.txns.aborted, func(a abortedTxn) bool { return slices.Contains(offsets, a.First) })
 }
 
 func describeTransactions(all map[string]string, t *transactions) {

@@ -20,34 +20,39 @@ import (
 // format1 has been written by a release, so it never changes. A new sort of entry gets a new folder beside it.
 const format1 = "../saved/testdata/format1"
 
-var saveFolder = flag.String("save-folder", "", "copy the folder that TestFormat1 writes to this new one")
+var saveFolder = flag.String("save-folder", "", "copy the folder that a test of a format writes to this new one")
 
 // notUTF8 is text that JSON cannot hold as a string.
 const notUTF8 = "caf\xe9"
 
 // TestFormat1 runs in virtual time, which begins on the same day in each run. So the open transaction has not timed out.
-func TestFormat1(t *testing.T) {
-	t.Run("as a release has written it", func(t *testing.T) {
-		synctest.Test(t, func(t *testing.T) {
-			path := t.TempDir()
-			if err := os.CopyFS(path, os.DirFS(format1)); err != nil {
-				t.Fatal(err)
-			}
-			wantFormat1(t, path)
-		})
-	})
+func TestFormat1(t *testing.T) { testFormat(t, format1, writeFormat1, wantFormat1) }
+
+// testFormat checks a stored folder, and the same history as this code writes it.
+func testFormat(t *testing.T, folder string, write, check func(t *testing.T, path string)) {
 	t.Run("as this code writes it", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			path := t.TempDir()
-			writeFormat1(t, path)
+			write(t, path)
 			if *saveFolder != "" {
 				if err := os.CopyFS(*saveFolder, os.DirFS(path)); err != nil {
 					t.Fatal(err)
 				}
 			}
-			wantFormat1(t, path)
+			check(t, path)
 		})
 	})
+	t.Run("as a release has written it", func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) { check(t, copyOfFolder(t, folder)) })
+	})
+}
+
+func copyOfFolder(t *testing.T, folder string) string {
+	path := t.TempDir()
+	if err := os.CopyFS(path, os.DirFS(folder)); err != nil {
+		t.Fatal(err)
+	}
+	return path
 }
 
 // writeFormat1 leaves a snapshot and a log, which ends as after a kill between the markers of a transaction.
@@ -80,7 +85,8 @@ func writeFormat1(t *testing.T, path string) {
 	c.do(c.txnOffsetCommitRequest(notUTF8, open, 5, "pending", "orders", 2))
 	c.do(c.txnOffsetCommitRequest(notUTF8, open, 5, "superseded", "orders", 2))
 	b.commitOffset("superseded", "orders", 0, 1)
-	want(t, "Compact", b.Compact("prices"), nil) // writes the snapshot
+	want(t, "Compact", b.Compact("prices"), nil)
+	want(t, "snapshot", b.snapshot(), nil)
 
 	c.mustProduce("orders", 0, producerBatch(idempotent.ID, 0, 2, 2, fixture.WithCodec(fixture.Gzip)))
 	c.deleteRecords("orders", 0, 2)
@@ -113,8 +119,9 @@ func writeFormat1(t *testing.T, path string) {
 		}
 	})
 	want(t, "EndTxn", c.endTxn(p, true), "NONE")
+	killed := readFolder(t, path)[filepath.Base(log)][:size+20]
 	stop()
-	want(t, "Truncate", os.Truncate(log, size+20), nil)
+	want(t, "WriteFile", os.WriteFile(log, []byte(killed), 0o600), nil)
 }
 
 func wantFormat1(t *testing.T, path string) {

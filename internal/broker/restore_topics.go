@@ -94,7 +94,7 @@ func (p *partition) restoreTrim(start int64) error {
 	return err
 }
 
-// restoreState keeps the aborted transactions that the batches have shown. They are not saved, because the store may have
+// restoreState keeps the aborted transactions that the batches have shown. They are not saved, because a folder of format 1 may have
 // batches that a compaction has removed from the log.
 func (p *partition) restoreState(s *saved.PartitionState, policy producer.Policy) {
 	p.log.SetBounds(s.Start, s.End)

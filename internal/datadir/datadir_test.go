@@ -22,6 +22,8 @@ const (
 	snapshot2 = "00000002.snapshot"
 )
 
+var emptyLog = string(fileHead(0))
+
 // start opens a folder as the broker does.
 func start(t *testing.T, path string) (d *Dir, entries []string, warning string, err error) {
 	t.Helper()
@@ -131,7 +133,7 @@ func TestAppend(t *testing.T) {
 func TestKillDuringAppend(t *testing.T) {
 	before, _, _, _ := stages(t)
 	log := before[log1]
-	first := len(firstLine)
+	first := headSize
 	second := first + headerSize + len("one")
 	for size := range len(log) {
 		want, whole := []string{"one"}, second
@@ -161,8 +163,8 @@ func TestKillDuringSnapshot(t *testing.T) {
 		want, files []string
 	}{
 		"the next log is empty":            {before.with(t, log2, ""), old[:2], []string{log1}},
-		"the next log has its first line":  {before.with(t, log2, firstLine), old[:2], []string{log1}},
-		"the end of the log is unfinished": {before.with(t, log1, cut[log1][:len(cut[log1])-1], log2, firstLine), old[:2], []string{log1}},
+		"the next log has its first line":  {before.with(t, log2, emptyLog), old[:2], []string{log1}},
+		"the end of the log is unfinished": {before.with(t, log1, cut[log1][:len(cut[log1])-1], log2, emptyLog), old[:2], []string{log1}},
 		"the snapshot is unfinished":       {cut.with(t, unfinishedSnapshot, firstLine), old, []string{log1, log2}},
 		"the old log is left":              {after.with(t, log1, cut[log1]), replaced, []string{log2, snapshot2}},
 		"there are files of the user":      {after.with(t, "1.log", "x", "notes", "x"), replaced, []string{log2, snapshot2, "1.log", "notes"}},
@@ -237,11 +239,11 @@ func TestDamage(t *testing.T) {
 		"no first log":                 {cut.with(t, log1, "-"), " is missing"},
 		"no log at all":                {before.with(t, log1, "-"), "has lost its files *.log"},
 		"bytes after the end":          {all.with(t, snapshot2, all[snapshot2]+"x"), "more follows its end"},
-		"a newer format":               {before.with(t, log1, formatPrefix+"2\n"), `the format is "2", and this release knows only 1`},
+		"a newer format":               {before.with(t, log1, formatPrefix+"3\n"), `the format is "3", and this release knows only 1 and 2`},
 		"an overwritten log":           {before.with(t, log1, "started\n"), "it does not begin as a file of fencepost"},
 		"an emptied log":               {before.with(t, log1, ""), "its content is missing"},
 		"an emptied log of a snapshot": {after.with(t, log2, ""), "its content is missing"},
-		"another program's log":        {files{"lock": "", "20260101.log": "started\n"}.with(t), "20260101.log is not a file of fencepost: name another folder"},
+		"another program's log":        {files{"lock": "", log1: "started\n"}.with(t), log1 + " is not a file of fencepost: move it, or name another folder"},
 	} {
 		t.Run(name, func(t *testing.T) { wantRejected(t, tt.path, tt.want) })
 	}

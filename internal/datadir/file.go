@@ -2,6 +2,7 @@ package datadir
 
 import (
 	"bufio"
+	"bytes"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -11,14 +12,19 @@ import (
 	"strings"
 )
 
-// A file begins with firstLine. Each entry then has a header of three big-endian numbers of 32 bits: its length, its CRC-32C, and
+// A file begins with its head: firstLine, and the size that the file had at the last clean stop, as 64 bits with their CRC-32C. That size
+// is at the start, because a broken copy may lack the end of the file and all other files. Format 1 has only its first line there.
+//
+// Each entry then has a header of three big-endian numbers of 32 bits: its length, its CRC-32C, and
 // the CRC-32C of these two numbers. Without the third, a damaged length would look like an unfinished write, and the rest of the
 // file would be dropped. An empty entry ends a snapshot, and a log that has a successor.
 //
-// The number of the format also covers the entries, see package saved. Every later release has to read format 1.
+// The number of the format also covers the entries, see package saved. Every later release has to read formats 1 and 2.
 const (
 	formatPrefix = "fencepost data, format "
-	firstLine    = formatPrefix + "1\n"
+	firstLine1   = formatPrefix + "1\n"
+	firstLine    = formatPrefix + "2\n"
+	headSize     = len(firstLine) + 12
 	headerSize   = 12
 
 	// bufferSize is small, so that most bytes of a large entry bypass the buffer.
@@ -26,6 +32,18 @@ const (
 )
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
+
+// fileHead returns the head of a file. stopSize is 0 before the first clean stop.
+func fileHead(stopSize int64) []byte {
+	head := binary.BigEndian.AppendUint64([]byte(firstLine), uint64(stopSize))
+	return binary.BigEndian.AppendUint32(head, crc32.Checksum(head, castagnoli))
+}
+
+// isUnfinishedHead reports whether a kill during the first write can have left a file with this content.
+func isUnfinishedHead(content []byte) bool {
+	isShorterThan := func(head string) bool { return len(content) < len(head) && strings.HasPrefix(head, string(content)) }
+	return isShorterThan(string(fileHead(0))) || isShorterThan(firstLine1)
+}
 
 func header(head, body []byte) (h [headerSize]byte) {
 	binary.BigEndian.PutUint32(h[:], uint32(len(head)+len(body)))
@@ -40,9 +58,9 @@ type damage string
 func (d damage) Error() string { return string(d) }
 
 const (
-	errChecksum    = damage("wrong checksum")
-	errNoFirstLine = damage("its content is missing")
-	errForeign     = damage("it does not begin as a file of fencepost")
+	errChecksum = damage("wrong checksum")
+	errNoHead   = damage("its content is missing")
+	errForeign  = damage("it does not begin as a file of fencepost")
 )
 
 // errUnfinished means that a file ends within an entry.
@@ -54,6 +72,9 @@ type reader struct {
 	size  int64
 	valid int64 // the bytes before the next entry
 	entry []byte
+
+	isFormat1 bool
+	stopSize  int64 // see fileHead
 }
 
 func newReader(f *os.File) (*reader, error) {
@@ -64,23 +85,33 @@ func newReader(f *os.File) (*reader, error) {
 	return &reader{in: bufio.NewReaderSize(f, bufferSize), size: info.Size()}, nil
 }
 
-func (r *reader) readFirstLine() error {
-	start, err := r.in.Peek(int(min(r.size, int64(len(firstLine)))))
+func (r *reader) readHead() error {
+	start, err := r.in.Peek(int(min(r.size, int64(headSize))))
 	if err != nil {
 		return err
 	}
-	version, isOurs := strings.CutPrefix(string(start), formatPrefix)
+	line, _, _ := strings.Cut(string(start), "\n")
+	version, isOurs := strings.CutPrefix(line, formatPrefix)
 	switch {
-	case string(start) == firstLine:
-		r.valid = int64(len(firstLine))
-		_, err = r.in.Discard(len(firstLine))
-		return err
-	case strings.HasPrefix(firstLine, string(start)):
-		return errNoFirstLine
-	case isOurs:
-		return fmt.Errorf("the format is %q, and this release knows only 1: use the release that wrote the folder", strings.TrimSpace(version))
+	case isUnfinishedHead(start):
+		return errNoHead
+	case !isOurs:
+		return errForeign
+	case strings.HasPrefix(string(start), firstLine1):
+		r.isFormat1, r.valid = true, int64(len(firstLine1))
+	case !strings.HasPrefix(string(start), firstLine):
+		return fmt.Errorf("the format is %.8q, and this release knows only 1 and 2: use the release that wrote the folder", version)
+	case len(start) < headSize:
+		return errNoHead
+	default:
+		stopSize := int64(binary.BigEndian.Uint64(start[len(firstLine):]))
+		if !bytes.Equal(start, fileHead(stopSize)) {
+			return errChecksum
+		}
+		r.stopSize, r.valid = stopSize, int64(headSize)
 	}
-	return errForeign
+	_, err = r.in.Discard(int(r.valid))
+	return err
 }
 
 // next returns an entry, which is valid until the next call.
@@ -115,7 +146,7 @@ func (r *reader) next() ([]byte, error) {
 
 // each calls apply for the entries of the file. ended reports whether the file has the empty entry.
 func (r *reader) each(apply func(entry []byte) error) (ended bool, err error) {
-	if err := r.readFirstLine(); err != nil {
+	if err := r.readHead(); err != nil {
 		return false, err
 	}
 	for r.valid < r.size {

@@ -55,3 +55,10 @@ func (d *Dir) markUsed() error {
 	}
 	return err
 }
+
+func (d *Dir) markUnused() error {
+	if !d.wasUsed() {
+		return nil
+	}
+	return d.lock.Truncate(0)
+}

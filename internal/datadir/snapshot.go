@@ -11,6 +11,13 @@ import (
 func (d *Dir) Cut() error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
+	return d.cutLocked()
+}
+
+func (d *Dir) cutLocked() error {
+	if err := errors.Join(checkFree(d.name(d.number+1, logSuffix)), checkFree(d.name(d.number+1, snapshotSuffix))); err != nil {
+		return err
+	}
 	next, err := openLog(d.name(d.number+1, logSuffix), 0)
 	if err != nil {
 		return err
@@ -28,7 +35,7 @@ func (d *Dir) Replace(snapshot func(write func(head, body []byte)) error) (size 
 	unfinished := filepath.Join(d.path, unfinishedSnapshot)
 	size, err = writeSnapshot(unfinished, snapshot)
 	if err == nil {
-		err = d.file.Sync() // the snapshot does not open without the first line of its log
+		err = d.file.Sync() // the snapshot does not open without the head of its log
 	}
 	if err == nil {
 		err = os.Rename(unfinished, d.name(d.number, snapshotSuffix))
@@ -41,7 +48,10 @@ func (d *Dir) Replace(snapshot func(write func(head, body []byte)) error) (size 
 		folder.Sync() //nolint:errcheck // some file systems cannot
 		folder.Close()
 	}
-	d.removeOutside(d.number, d.number)
+	d.mu.Lock()
+	d.first = d.number
+	d.mu.Unlock()
+	d.removeBefore(d.number)
 	d.size.Add(size - d.beforeCut)
 	return size, nil
 }
@@ -63,7 +73,7 @@ func writeSnapshot(name string, snapshot func(write func(head, body []byte)) err
 		h := header(head, body)
 		put(h[:], head, body)
 	}
-	put([]byte(firstLine))
+	put(fileHead(0))
 	err = snapshot(write)
 	write(nil, nil)
 	if err == nil {
@@ -73,17 +83,4 @@ func writeSnapshot(name string, snapshot func(write func(head, body []byte)) err
 		err = f.Sync()
 	}
 	return size, errors.Join(err, f.Close())
-}
-
-// removeOutside removes the files that are not needed. What it cannot remove does no harm, and the next call tries again.
-func (d *Dir) removeOutside(first, last int) {
-	os.Remove(filepath.Join(d.path, unfinishedSnapshot))
-	for _, suffix := range []string{snapshotSuffix, logSuffix} {
-		numbers, _ := d.numbers(suffix)
-		for _, n := range numbers {
-			if n < first || n > last {
-				os.Remove(d.name(n, suffix))
-			}
-		}
-	}
 }

@@ -23,6 +23,7 @@ type Change struct {
 	Configs        *Configs        `json:"configs,omitempty"`
 	Leader         *Leader         `json:"leader,omitempty"`
 	Trim           *Trim           `json:"trim,omitempty"`
+	Compaction     *Compaction     `json:"compaction,omitempty"`
 	Partition      *PartitionState `json:"partition,omitempty"`
 	NextProducerID int64           `json:"next_producer_id,omitempty"`
 	Transaction    *Transaction    `json:"transaction,omitempty"`
@@ -100,6 +101,20 @@ type EpochStart struct {
 type Trim struct {
 	Partition
 	Start int64 `json:"start"`
+}
+
+// A Compaction removes and replaces batches. A large one has several entries, in the order of their offsets.
+type Compaction struct {
+	Partition
+	Removed  []OffsetRange `json:"removed,omitempty"`  // each batch that begins in one of these
+	Replaced [][]byte      `json:"replaced,omitempty"` // each takes the place of the batch with its first offset
+	Emptied  []int64       `json:"emptied,omitempty"`  // the markers of the aborted transactions that have no batch any more
+}
+
+// An OffsetRange has the offsets from First to Last.
+type OffsetRange struct {
+	First int64 `json:"first"`
+	Last  int64 `json:"last"`
 }
 
 // A PartitionState has what no longer follows from the batches once some of them are gone. It removes the batches outside its offsets.

@@ -45,7 +45,7 @@ func TestFoldersHaveEveryField(t *testing.T) {
 	}
 	for field, ok := range isSet {
 		if !ok {
-			t.Errorf("no folder has %s: add one with -save-folder of TestFormat1", field)
+			t.Errorf("no folder has %s: add one with -save-folder of a test like TestFormat2", field)
 		}
 	}
 }

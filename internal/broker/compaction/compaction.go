@@ -47,12 +47,12 @@ type Result struct {
 	Emptied map[int64]bool // the markers, by offset, of aborted transactions that have no batch any more
 }
 
-// Run calls keep with each batch that remains before Result.End. The batch is valid until keep returns.
+// Run calls visit with each batch before Result.End, and with what remains of it, or nil. Both are valid until visit returns.
 //
 // It stops before the first batch that is younger than MinLag. It removes aborted records, records without a key, and records whose
 // key has a later one. A tombstone, or the marker of a transaction without batches, gets a delete horizon, and a later run
 // removes it from then on. An empty batch remains only if it is the last one, or the last of its producer.
-func Run(ctx context.Context, in Input, keep func(batch []byte)) (Result, error) {
+func Run(ctx context.Context, in Input, visit func(batch, remains []byte)) (Result, error) {
 	c := cleaner{Input: in, latest: map[keyHash]int64{}, seeds: [2]maphash.Seed{maphash.MakeSeed(), maphash.MakeSeed()}}
 	if err := c.findLatest(ctx); err != nil {
 		return Result{}, err
@@ -70,9 +70,7 @@ func Run(ctx context.Context, in Input, keep func(batch []byte)) (Result, error)
 		if err != nil {
 			return Result{}, err
 		}
-		if cleaned != nil {
-			keep(cleaned)
-		}
+		visit(raw, cleaned)
 	}
 	return Result{End: c.end, Emptied: txns.emptied}, nil
 }

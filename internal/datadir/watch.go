@@ -1,0 +1,60 @@
+package datadir
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"time"
+)
+
+// A deleted file that is open can still be written, so Append does not notice that the folder is gone.
+
+// watchInterval is less than the 3 s after which Apache Kafka ends.
+const watchInterval = 500 * time.Millisecond
+
+// watchLocked checks the files until the log is closed.
+func (d *Dir) watchLocked() {
+	d.watch = time.AfterFunc(watchInterval, func() {
+		d.mu.Lock()
+		defer d.mu.Unlock()
+		if d.file != nil {
+			d.checkFilesLocked()
+			d.watchLocked()
+		}
+	})
+}
+
+func (d *Dir) checkFilesLocked() {
+	if name := d.goneFileLocked(); name != "" {
+		d.fail(fmt.Errorf("%s was deleted or moved while the broker ran, so nothing more can be kept: stop the broker before you change its folder", name))
+	}
+}
+
+// goneFileLocked returns a file that the next start needs, or that keeps a second broker out, if it is gone.
+func (d *Dir) goneFileLocked() string {
+	for _, f := range []*os.File{d.file, d.lock} {
+		if hasLostName(f) {
+			return f.Name()
+		}
+	}
+	if name := d.name(d.first, snapshotSuffix); d.first > 1 && !exists(name) {
+		return name
+	}
+	for n := d.first; n < d.number; n++ {
+		if name := d.name(n, logSuffix); !exists(name) {
+			return name
+		}
+	}
+	return ""
+}
+
+// hasLostName reports whether the name of an open file is gone, or belongs to another file.
+func hasLostName(f *os.File) bool {
+	named, err := os.Stat(f.Name())
+	if err != nil {
+		return errors.Is(err, fs.ErrNotExist)
+	}
+	open, err := f.Stat()
+	return err == nil && !os.SameFile(open, named)
+}
