@@ -30,10 +30,13 @@ func (c *idClient) request(req kmsg.Request) kmsg.Response {
 }
 
 func (c *idClient) produce(topic [16]byte, producer int64, value string, options ...fixture.BatchOption) {
-	batch := fixture.NewBatch(fixture.Values(value), append(options, fixture.WithProducer(producer, 0, 0))...)
+	c.produceBatch(topic, fixture.NewBatch(fixture.Values(value), append(options, fixture.WithProducer(producer, 0, 0))...))
+}
+
+func (c *idClient) produceBatch(topic [16]byte, batch []byte) *kmsg.ProduceResponse {
 	req := kmsg.NewPtrProduceRequest()
 	req.Topics = []kmsg.ProduceRequestTopic{{TopicID: topic, Partitions: []kmsg.ProduceRequestTopicPartition{{Records: batch}}}}
-	c.request(req)
+	return c.request(req).(*kmsg.ProduceResponse)
 }
 
 func (c *idClient) fetch(topics ...[16]byte) {
@@ -119,7 +122,7 @@ func TestUnknownIDs(t *testing.T) {
 				c.produce(c.orders, 7, "c")
 			},
 			line: `a batch of client "old" (producer 7) for orders-0 is not stored: the broker took it for a retry of sequence 0, but it has other records. ` +
-				"The client may use a sequence number twice. Or, after a restart of the broker", nextID: 1000,
+				"The client may use a sequence number twice", nextID: 1000,
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

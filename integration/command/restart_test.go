@@ -90,12 +90,11 @@ func TestRestart(t *testing.T) {
 
 		b.restart("--topic", "orders", "--unknown-producer", "accept")
 		kcat("k-2")
-		b.Find(t, &b.Stderr, `client "rdkafka" uses the unknown producer id 1000, probably from before a restart of the broker: --unknown-producer accept`)
+		b.Find(t, &b.Stderr, `client "rdkafka" uses the unknown producer id \d+00001000, probably from before a restart of the broker: --unknown-producer accept`)
 		b.want("wait records orders 1", 0, "")
 		b.send(b.client(), "f-2", nil)
-		b.want("events -n 1", 0, "producer 1001 epoch 0 sequence 0: accepted at offset 1")
-		// The old franz-go comes last. It sometimes sends a request with a producer id before it gives up, and the broker then skips 1001.
-		// It shows its cluster id only to broker 1. If it reconnects to its seed first, it gives up without showing any old id.
+		b.want("events -n 1", 0, "producer 1000 epoch 0 sequence 0: accepted at offset 1")
+		// The old franz-go shows its cluster id only to broker 1. If it reconnects to its seed first, it gives up without showing any old id.
 		for range 2 { // the first request may only find its connection closed
 			franz.Broker(1).Request(t.Context(), kmsg.NewPtrMetadataRequest())
 		}
@@ -116,8 +115,35 @@ func TestRestart(t *testing.T) {
 		b.send(young, "new-1", nil)
 		b.send(young, "new-2", nil)
 		b.send(old, "old-2", nil)
-		b.Find(t, &b.Stderr, `client "old" \(producer 1000\) for orders-0 is not stored: .* restart of the broker`)
-		b.want("verdict", 1, "to do: after a restart of the broker, an old and a new producer can have the same id")
+		b.want("events", 0, "00001000 epoch 0 sequence 1: out of order: expected 0, got 1; error OUT_OF_ORDER_SEQUENCE_NUMBER")
+		b.want("records orders", 0, "offset 2: old-2") // franz-go sends it again in a new epoch
+	})
+	t.Run("with a new folder of --data", func(t *testing.T) {
+		t.Parallel()
+		b := startAtFixedPort(t, "--seed", "7", "--topic", "orders", "--data", t.TempDir())
+		old := b.client()
+		b.send(old, "old-1", nil)
+		b.restart("--seed", "7", "--topic", "orders", "--data", t.TempDir())
+		young := b.client()
+		b.send(young, "new-1", nil)
+		b.send(young, "new-2", nil)
+		b.send(old, "old-2", nil)
+		b.want("records orders", 0, "offset 2: old-2")
+	})
+	t.Run("with the same folder of --data", func(t *testing.T) {
+		t.Parallel()
+		flags := []string{"--topic", "orders", "--data", t.TempDir()}
+		b := startAtFixedPort(t, flags...)
+		old := b.client()
+		b.send(old, "old-1", nil)
+		b.restart(flags...)
+		b.send(b.client(), "new-1", nil)
+		b.want("events -n 1", 0, "producer 1001 epoch 0 sequence 0: accepted at offset 1")
+		b.send(old, "old-2", nil)
+		b.want("events -n 1", 0, "producer 1000 epoch 0 sequence 1: accepted at offset 2")
+		if log := b.Stderr.String(); strings.Contains(log, "unknown producer id") {
+			t.Errorf("got the log %q", log)
+		}
 	})
 	t.Run("with a seed and one more topic", func(t *testing.T) {
 		t.Parallel()

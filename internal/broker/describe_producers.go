@@ -65,7 +65,7 @@ func (p *partition) activeProducers() (all []kmsg.DescribeProducersResponseTopic
 	return all
 }
 
-// Producers returns what a partition remembers of its producers, or false if there is no such partition.
+// Producers returns what a partition remembers of its producers, with their short ids, or false if there is no such partition.
 // DescribeProducers has only the newest batch of each.
 func (b *Broker) Producers(topic string, partition int32) ([]producer.Memory, bool) {
 	p := b.topicByName(topic).partition(partition)
@@ -74,5 +74,9 @@ func (b *Broker) Producers(topic string, partition int32) ([]producer.Memory, bo
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.producers.Memories(), true
+	all := p.producers.Memories()
+	for i := range all {
+		all[i].ProducerID = b.ProducerTag().Short(all[i].ProducerID)
+	}
+	return all, true
 }

@@ -99,7 +99,7 @@ func (b *Broker) noticeTopicIDs(req *wire.Request, ids [][16]byte) bool {
 
 func (b *Broker) warnOfTopicIDs(req *wire.Request, what string) {
 	if b.idWarnings.add(idWarning{client: req.Client}) {
-		b.options.Log.Warn(describeClient(req) + " " + what + ", probably from before a restart of the broker: restart the client, " +
+		b.options.Log.Warn(b.describeClient(req) + " " + what + ", probably from before a restart of the broker: restart the client, " +
 			"because some fail with UNKNOWN_TOPIC_ID or skip records. To add a topic without a restart, use fencepost topics create" + b.dataAdvice())
 	}
 }
@@ -111,7 +111,7 @@ func (b *Broker) noticeReplacedTopic(req *wire.Request, id [16]byte) {
 		return
 	}
 	if b.idWarnings.add(idWarning{client: req.Client, deletedTopic: id}) {
-		b.options.Log.Info(fmt.Sprintf("%s uses the id that the topic %s had before it was deleted: restart the client if its records go on failing", describeClient(req), name))
+		b.options.Log.Info(fmt.Sprintf("%s uses the id that the topic %s had before it was deleted: restart the client if its records go on failing", b.describeClient(req), name))
 	}
 }
 
@@ -146,9 +146,9 @@ func (b *Broker) dataAdvice() string {
 }
 
 // describeClient names the client of a request, with the producer id of its first batch.
-func describeClient(req *wire.Request) string {
+func (b *Broker) describeClient(req *wire.Request) string {
 	if len(req.Batches) == 0 || req.Batches[0].Err != nil || req.Batches[0].Header.ProducerID < 0 {
 		return fmt.Sprintf("client %q", req.Client)
 	}
-	return fmt.Sprintf("client %q (producer %d)", req.Client, req.Batches[0].Header.ProducerID)
+	return fmt.Sprintf("client %q (producer %d)", req.Client, b.ProducerTag().Short(req.Batches[0].Header.ProducerID))
 }

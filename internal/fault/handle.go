@@ -210,7 +210,7 @@ func (in *Injector) targetsLocked(rules []*activeRule, req *wire.Request, result
 	if cap(in.targets) > maxKeptTargets {
 		in.targets = nil
 	}
-	in.targets = appendTargets(in.targets[:0], req)
+	in.targets = appendTargets(in.targets[:0], req, in.ProducerTag)
 	if slices.ContainsFunc(rules, func(a *activeRule) bool { return len(a.rule.Offset) > 0 }) {
 		setOffsets(in.targets, req, result)
 	}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/cluster"
+	"github.com/fencepostmq/fencepost/internal/producer"
 	"github.com/fencepostmq/fencepost/internal/text"
 	"github.com/fencepostmq/fencepost/internal/wire"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -45,6 +46,8 @@ type Injector struct {
 	// Pause is needed for the action pause, and has to be set like Cluster. It returns when the program is stopped, and
 	// lets it continue after the duration.
 	Pause func(time.Duration)
+	// ProducerTag is the tag that a rule may leave out of a producer id. It has to be set before the first request.
+	ProducerTag producer.Tag
 	// FollowsRetries lets a Reaction also know a retry that has new timestamps, as those of kafka-go have.
 	FollowsRetries atomic.Bool
 	// MaxOutageBytes ends an outage that has rejected so many bytes of records. 0 is no limit.

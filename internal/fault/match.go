@@ -77,7 +77,7 @@ var matchers = [matcherCount]matcher{
 	producerMatcher: {
 		key: "producer", phrase: "by producer",
 		ranges: func(r *Rule) Ranges { return r.Producer },
-		value:  func(t *target) value { return number(t.producer) },
+		value:  func(t *target) value { return number(t.tag.Short(t.producer)) },
 	},
 	attemptMatcher: {
 		key: "attempt", phrase: "with attempt",
@@ -122,6 +122,8 @@ func (m *matcher) matches(r *Rule, t *target) bool {
 		return false
 	case m.names != nil:
 		return slices.ContainsFunc(m.names(r), func(glob string) bool { return matchGlob(glob, v.name) })
+	case m == &matchers[producerMatcher]:
+		return slices.ContainsFunc(r.Producer, t.hasProducer)
 	case m == &matchers[sequenceMatcher]:
 		return slices.ContainsFunc(r.Sequence, t.hasSequence)
 	}

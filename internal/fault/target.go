@@ -28,14 +28,16 @@ type target struct {
 	firstSequence int64  // or unknown
 	records       int32  // at least 1
 	offsets       Range  // of the batch, or First == unknown. For a Fetch, the offset to read from.
+
+	tag producer.Tag // of the broker
 }
 
 // appendTargets appends the targets of a request, at least one, in the order of its body.
-func appendTargets(to []target, req *wire.Request) []target {
+func appendTargets(to []target, req *wire.Request, tag producer.Tag) []target {
 	start := len(to)
 	request := target{
 		node: int64(req.Node()), client: req.Client, partition: unknown, producer: unknown, attempt: unknown,
-		firstSequence: unknown, records: 1, offsets: Range{unknown, unknown},
+		firstSequence: unknown, records: 1, offsets: Range{unknown, unknown}, tag: tag,
 	}
 	if produce, ok := req.Body.(*kmsg.ProduceRequest); ok {
 		if produce.TransactionID != nil {
@@ -93,6 +95,14 @@ func (t *target) setBatch(b *wire.Batch) {
 	if t.producer >= 0 && b.Header.FirstSequence >= 0 {
 		t.firstSequence = int64(b.Header.FirstSequence)
 	}
+}
+
+// hasProducer reports whether a range has the target's producer. A rule may have the short ids of events, or the whole ids of clients.
+func (t *target) hasProducer(r Range) bool {
+	if r.First >= int64(t.tag) {
+		return r.contains(t.producer)
+	}
+	return r.contains(t.tag.Short(t.producer))
 }
 
 // producerOf returns the producer id of a request, or unknown if its API has none.

@@ -92,7 +92,6 @@ func New(c *Config) (_ *Server, err error) {
 		Seed: c.Seed, Criteria: c.Criteria, Ordered: c.Ordered, Shared: s.Backend.IsReal(), SeesMarkers: !s.Backend.IsReal(), RetryTimeout: c.Settle,
 		Finish: s.Finish, TopicName: s.Backend.TopicName, Retention: s.Backend.Retention, Warn: func(sentence string) { c.Log.Warn(sentence) },
 		IsResponseAwaited: s.Faults.IsResponseAwaited,
-		MayHaveRestarted:  !s.Backend.IsReal() && !c.Counts, // a sweep, which counts, starts its program after the broker
 	})
 	for topic, records := range c.Expected {
 		s.Journal.Expect(topic, records)

@@ -20,8 +20,6 @@ const (
 	// because the response to an earlier attempt may be lost.
 	AdviceOnResend = "leave retries to the client, and return its error; or send again with an id by which consumers drop duplicates, " +
 		"and use --expect at-least-once; or use a transaction, and abort it before you send again"
-	// AdviceOnRestart is what to do if a producer has outlived the broker, and a new one has got its id.
-	AdviceOnRestart = "after a restart of the broker, an old and a new producer can have the same id: then restart the old client"
 	// adviceOnPartitions is what to do if a client chooses another partition when it sends a record again, as kafkajs does.
 	adviceOnPartitions = "give each record a key or a partition, so that a retry goes to the same partition"
 	// adviceOnWork is what to do about records with the same identity that no fault explains.
@@ -156,9 +154,6 @@ func (p *problem) falselyAcknowledged(last *attempt, severalPartitions bool) (ho
 	advice = "wait for each send before the next one, and create a new producer after an error: this client uses a sequence number twice"
 	if severalPartitions && last.send.Key == 0 {
 		advice += "; also " + adviceOnPartitions
-	}
-	if p.mayHaveRestarted {
-		advice = AdviceOnRestart + ". Otherwise " + advice
 	}
 	return fmt.Sprintf(" as %s, where %s stored under the same sequence number", at, choose(p.records, "another record is", "other records are")), advice
 }

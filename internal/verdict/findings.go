@@ -20,8 +20,6 @@ type problem struct {
 	last    *check.Send // of the last record
 	txn     *check.Transaction
 	records int
-
-	mayHaveRestarted bool // see Run
 }
 
 // An attempt is one delivery of a record.
@@ -63,7 +61,7 @@ func newProblem(f *check.Finding) *problem {
 }
 
 // addFindings counts all findings, and describes the first MaxFindings.
-func (t *Topic) addFindings(found *check.Topic, groups []*check.Group, mayHaveRestarted bool) {
+func (t *Topic) addFindings(found *check.Topic, groups []*check.Group) {
 	var explained []check.Finding
 	repeats := found.Repeats
 	for _, f := range found.Findings {
@@ -82,7 +80,6 @@ func (t *Topic) addFindings(found *check.Topic, groups []*check.Group, mayHaveRe
 		explained = append(explained, f)
 	}
 	for _, p := range merge(explained) {
-		p.mayHaveRestarted = mayHaveRestarted
 		t.Findings = append(t.Findings, p.finding(t.severalPartitions))
 	}
 	t.addRepeats(repeats)
@@ -105,6 +102,14 @@ func (t *Topic) addFindings(found *check.Topic, groups []*check.Group, mayHaveRe
 	}
 	slices.SortStableFunc(t.Findings, func(a, b Finding) int { return compareKinds(a.Kind, b.Kind) })
 	t.Findings = t.Findings[:min(len(t.Findings), MaxFindings)]
+}
+
+func (t *Topic) shortenProducerIDs(tag producer.Tag) {
+	for _, f := range t.Findings {
+		for i := range f.Copies {
+			f.Copies[i].ProducerID = tag.Short(f.Copies[i].ProducerID)
+		}
+	}
 }
 
 func compareKinds(a, b Kind) int {

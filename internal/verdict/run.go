@@ -12,6 +12,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/producer"
 	"github.com/fencepostmq/fencepost/internal/recordbatch"
 	"github.com/fencepostmq/fencepost/internal/text"
 	"github.com/fencepostmq/fencepost/internal/verdict/check"
@@ -34,7 +35,7 @@ type Run struct {
 	Empty    []string   // declared topics without records
 	Cluster  ClusterCounts
 
-	MayHaveRestarted bool // a client may have got its producer id from an earlier process at the broker's address
+	ProducerTag producer.Tag // the report leaves it out of producer ids
 }
 
 // Observed is what the journal knows about a topic, besides the history and the log.
@@ -143,7 +144,8 @@ func newTopic(run *Run, o *Observed, found *check.Topic, groups []*check.Group, 
 		severalPartitions: o.SeveralPartitions, promise: promise, final: q.Final, strict: q.Strict,
 		committed: uint64(run.Log.Visible[o.Topic]), read: len(groups) > 0, finished: o.Finished,
 	}
-	t.addFindings(found, groups, run.MayHaveRestarted)
+	t.addFindings(found, groups)
+	t.shortenProducerIDs(run.ProducerTag)
 	t.addUnstored(o.Unstored)
 	if o.UnstoredError != nil {
 		t.Limits = append(t.Limits, "the records that the program has reported as written were not looked up: "+o.UnstoredError.Error())

@@ -49,6 +49,7 @@ type Backend interface {
 	ExpireTransaction(transactionalID string) bool
 	DisableCompaction(reason error)
 	Retention(topic string) (ms int64)
+	ProducerTag() producer.Tag
 
 	// These have a result only for a real cluster.
 	PortOrder() PortOrder

@@ -28,12 +28,15 @@ func (c *Client) RemoveMembers(ctx context.Context, group string, members ...str
 	})
 }
 
-// Transactions returns the open transactions.
+// Transactions returns the open transactions, with short producer ids.
 func (c *Client) Transactions(ctx context.Context) (all []admin.Transaction, err error) {
 	err = c.With(ctx, func(ctx context.Context, client *kgo.Client) error {
 		all, err = admin.Transactions(ctx, client)
 		return err
 	})
+	for i := range all {
+		all[i].ProducerID = c.Backend.ProducerTag().Short(all[i].ProducerID)
+	}
 	return all, err
 }
 

@@ -9,6 +9,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/fault"
 	"github.com/fencepostmq/fencepost/internal/gateway"
 	"github.com/fencepostmq/fencepost/internal/gateway/upstream"
+	"github.com/fencepostmq/fencepost/internal/producer"
 	"github.com/fencepostmq/fencepost/internal/server"
 	"github.com/fencepostmq/fencepost/internal/server/backend"
 	"github.com/fencepostmq/fencepost/internal/server/listener"
@@ -56,6 +57,7 @@ func (r *realCluster) RemovePendingMembers(string)   {}
 func (r *realCluster) ExpireTransaction(string) bool { return false }
 func (r *realCluster) DisableCompaction(error)       {}
 func (r *realCluster) Retention(string) int64        { return -1 }
+func (r *realCluster) ProducerTag() producer.Tag     { return 0 }
 func (r *realCluster) PortOrder() backend.PortOrder  { return r.Gateway }
 
 func (r *realCluster) Memory(what string) (*broker.Broker, error) {

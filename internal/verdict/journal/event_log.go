@@ -44,5 +44,8 @@ func (r *eventLog) all() []Event {
 // responses.
 func (j *Journal) Events() (all []Event) {
 	j.withLock(func() { all = j.state.events.all() })
+	for i := range all {
+		all[i].ProducerID = j.ProducerTag.Short(all[i].ProducerID)
+	}
 	return all
 }

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/fencepostmq/fencepost/internal/verdict/facts"
 	"github.com/fencepostmq/fencepost/internal/wire"
 )
@@ -29,10 +28,7 @@ func (d *deliveries) warnOfFalseRetry(q *hashedBatch) {
 	if !isNew {
 		return
 	}
-	causes := "The client may use a sequence number twice"
-	if j.options.MayHaveRestarted {
-		causes += ". Or, " + verdict.AdviceOnRestart
-	}
-	j.options.Warn(fmt.Sprintf("a batch of client %q (producer %d) for %s is not stored: the broker took it for a retry of sequence %d, but it has other records. %s",
-		d.req.Client, id, wire.TopicPartition{Topic: q.Topic.Name, Partition: q.Number}, q.Sequence, causes))
+	j.options.Warn(fmt.Sprintf("a batch of client %q (producer %d) for %s is not stored: the broker took it for a retry of sequence %d, but it has other records. "+
+		"The client may use a sequence number twice",
+		d.req.Client, j.ProducerTag.Short(id), wire.TopicPartition{Topic: q.Topic.Name, Partition: q.Number}, q.Sequence))
 }

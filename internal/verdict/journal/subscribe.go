@@ -56,7 +56,7 @@ func (j *Journal) addLocked(e *Event) {
 			continue
 		}
 		sent := *e
-		sent.Missed = s.missed
+		sent.ProducerID, sent.Missed = j.ProducerTag.Short(e.ProducerID), s.missed
 		select {
 		case s.events <- sent:
 			s.missed = 0
