@@ -7,6 +7,7 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/datadir"
 	"github.com/fencepostmq/fencepost/internal/gateway/upstream"
+	"github.com/fencepostmq/fencepost/internal/server/listener/certificate"
 	"github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
 )
@@ -33,6 +34,10 @@ func (f *rootFlags) checkReport(command []string) error {
 	o.Command = command
 	s := f.sources(o)
 	s.Add("--data", datadir.Files(f.data)...)
+	if f.data != "" {
+		keyFile, caFile := certificate.Files(f.data)
+		s.Add("--data", keyFile, caFile)
+	}
 	return checkReportFile(f.reportFile, s)
 }
 

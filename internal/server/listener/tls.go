@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"net"
 	"os"
+	"path/filepath"
 	"sync/atomic"
 
 	"github.com/fencepostmq/fencepost/internal/server/listener/certificate"
@@ -22,12 +23,13 @@ type brokerTLS struct {
 	// These are nil or empty if the user has given a certificate.
 	authority *certificate.Authority
 	caFile    string
+	isKept    bool // caFile outlives the broker
 }
 
 // UseTLS sets the brokers' configuration to a copy of base, which may be nil. If base has no certificate, UseTLS reads one and
-// its key from the files, or makes a CA. It has to be called before Listen.
-func (h *Host) UseTLS(files []string, base *tls.Config) (err error) {
-	h.tls, err = newTLS(files, base)
+// its key from the files, or uses a CA. That CA is kept in folder, unless folder is "". UseTLS has to be called before Listen.
+func (h *Host) UseTLS(files []string, base *tls.Config, folder string) (err error) {
+	h.tls, err = newTLS(files, base, folder)
 	return err
 }
 
@@ -54,8 +56,8 @@ func trust(roots *x509.CertPool, chains []tls.Certificate) error {
 	return nil
 }
 
-// newTLS reads the certificate. Without files it makes a CA, and issueCertificate makes the certificate later.
-func newTLS(files []string, base *tls.Config) (t *brokerTLS, err error) {
+// newTLS reads the certificate. Without files it uses a CA, and issueCertificate makes the certificate later.
+func newTLS(files []string, base *tls.Config, folder string) (t *brokerTLS, err error) {
 	roots := x509.NewCertPool()
 	t = &brokerTLS{server: cmp.Or(base.Clone(), new(tls.Config)), client: &tls.Config{RootCAs: roots}}
 	if HasCertificate(base) {
@@ -71,17 +73,40 @@ func newTLS(files []string, base *tls.Config) (t *brokerTLS, err error) {
 		t.current.Store(&c)
 		return t, nil
 	}
-	if t.authority, err = certificate.NewAuthority(); err != nil {
-		return nil, err
+	if folder != "" {
+		err = t.openAuthority(folder)
+	} else {
+		err = t.makeAuthority()
 	}
-	roots.AddCert(t.authority.Certificate)
+	if err == nil {
+		roots.AddCert(t.authority.Certificate)
+	}
+	return t, err
+}
+
+// openAuthority uses the CA of a folder.
+func (t *brokerTLS) openAuthority(folder string) (err error) {
+	if t.authority, err = certificate.OpenAuthority(folder); err != nil {
+		return fmt.Errorf("--tls auto: %w", err)
+	}
+	_, caFile := certificate.Files(folder)
+	t.isKept = true
+	t.caFile, err = filepath.Abs(caFile) // a client may have another working directory
+	return err
+}
+
+// makeAuthority makes a CA for this start, with its certificate in a temporary file.
+func (t *brokerTLS) makeAuthority() (err error) {
+	if t.authority, err = certificate.NewAuthority(); err != nil {
+		return err
+	}
 	f, err := os.CreateTemp("", "fencepost-ca-*.pem")
 	if err != nil {
-		return nil, fmt.Errorf("CA certificate: %w", err)
+		return fmt.Errorf("CA certificate: %w", err)
 	}
 	t.caFile = f.Name()
 	_, err = f.Write(t.authority.PEM())
-	return t, errors.Join(err, f.Close())
+	return errors.Join(err, f.Close())
 }
 
 // issue makes a certificate for this machine and other hosts, unless the user has given one.
@@ -129,7 +154,7 @@ func (h *Host) TLSConfig() *tls.Config {
 	return h.tls.client.Clone()
 }
 
-// CAFile returns the file of the CA that UseTLS has made, or "".
+// CAFile returns the file of the CA that UseTLS uses, or "".
 func (h *Host) CAFile() string {
 	if h.tls == nil {
 		return ""
@@ -138,7 +163,7 @@ func (h *Host) CAFile() string {
 }
 
 func (t *brokerTLS) close() {
-	if t != nil && t.caFile != "" {
+	if t != nil && t.caFile != "" && !t.isKept {
 		os.Remove(t.caFile) //nolint:errcheck // the system cleans its directory
 	}
 }

@@ -18,9 +18,11 @@ import (
 const (
 	validBefore = time.Hour
 	validFor    = 365 * 24 * time.Hour
+	// An authority is valid for longer, because a folder may keep it.
+	authorityValidFor = 100 * validFor
 )
 
-// An Authority signs certificates. Its key is never stored.
+// An Authority signs certificates. Only OpenAuthority stores its key.
 type Authority struct {
 	Certificate *x509.Certificate
 	key         *ecdsa.PrivateKey
@@ -30,6 +32,7 @@ type Authority struct {
 func NewAuthority() (*Authority, error) {
 	a := &Authority{Certificate: template("Fencepost test CA")}
 	a.Certificate.IsCA, a.Certificate.KeyUsage = true, x509.KeyUsageCertSign
+	a.Certificate.NotAfter = time.Now().Add(authorityValidFor)
 	signed, err := a.sign(a.Certificate) // with the new key, because a.key is not set yet
 	if err != nil {
 		return nil, err
