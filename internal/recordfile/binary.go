@@ -20,8 +20,16 @@ var (
 
 func isControl(r rune) bool { return r < ' ' && r != '\t' && r != '\n' && r != '\r' }
 
+// isNamedBinary reports whether the name of a file makes it one value, whatever its content and the flags are.
+func (o Options) isNamedBinary() bool {
+	return o.inFolder && slices.Contains(binaryExtensions, o.extension)
+}
+
 // isBinary reports whether a file of a folder is one value, byte for byte.
 func (o Options) isBinary(data []byte) bool {
+	if o.isNamedBinary() {
+		return true
+	}
 	if o.KeySeparator != "" || o.Format != "" || len(data) == 0 || slices.Contains(textExtensions, o.extension) {
 		return false
 	}
@@ -32,7 +40,7 @@ func (o Options) isBinary(data []byte) bool {
 	if json.Valid([]byte(s)) {
 		return false
 	}
-	return slices.Contains(binaryExtensions, o.extension) || strings.ContainsFunc(s, isControl) && containerOf(data) == ""
+	return strings.ContainsFunc(s, isControl) && containerOf(data) == ""
 }
 
 // binaryFile returns a file whose only value is data.
@@ -47,11 +55,14 @@ func (o Options) binaryFile(data []byte) (*File, error) {
 // noteOnBinary returns a note if text that is read as lines of values may be binary.
 func (o Options) noteOnBinary(s string, first entry) string {
 	const remedy = "to send a binary message byte for byte, save it as NAME.bin in a folder, and name that folder as the input"
+	const mayBeBinary = "the file may be binary, but each line is sent as a value, without its line end; " + remedy
 	switch {
+	case slices.Contains(binaryExtensions, o.extension): // a short Protobuf message may also be JSON
+		return mayBeBinary
 	case slices.Contains(textExtensions, o.extension), json.Valid([]byte(first.text)):
 		return ""
-	case strings.ContainsFunc(s, isControl), slices.Contains(binaryExtensions, o.extension):
-		return "the file may be binary, but each line is sent as a value, without its line end; " + remedy
+	case strings.ContainsFunc(s, isControl):
+		return mayBeBinary
 	case o.inFolder && first.line > 1:
 		return "the line feed at the start of the file is not sent; " + remedy
 	}

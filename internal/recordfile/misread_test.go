@@ -39,6 +39,7 @@ func TestMisreading(t *testing.T) {
 		{"XML in each line", "a", "<order id=\"1\"/>\n<order>2</order>", ""},
 		{"YAML", "a.yml", "- id: 1\n- id: 2", "looks like YAML"},
 		{"Git LFS", "a", "version https://git-lfs.github.com/spec/v1\nsize 5", "git lfs pull"},
+		{"Protobuf that is also JSON", "a.bin", "\x38\x0a\x30\x31", "may be binary"},
 		{"Protobuf", "a", "\x08\x01\n\x04o-01", "may be binary"},
 	} {
 		t.Run(c.name, func(t *testing.T) {

@@ -18,7 +18,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 
 	"github.com/fencepostmq/fencepost/internal/readback"
@@ -103,12 +102,12 @@ func readFile(path string, o Options, limit int64) (*File, error) {
 }
 
 func parseFile(name string, data []byte, o Options, limit int64) (f *File, err error) {
-	if isMessage := o.inFolder && slices.Contains(binaryExtensions, filepath.Ext(name)); !isMessage { // a consumer may expect gzip
+	o.extension = filepath.Ext(strings.TrimSuffix(name, ".gz"))
+	if !o.isNamedBinary() || strings.HasSuffix(name, ".gz") { // the consumer of a binary message may expect gzip
 		if data, err = unpack(data, limit, o.Memory); err != nil {
 			return nil, err
 		}
 	}
-	o.extension = filepath.Ext(strings.TrimSuffix(name, ".gz"))
 	if o.inFolder && o.isBinary(data) {
 		f, err = o.binaryFile(data)
 	} else {
@@ -204,7 +203,12 @@ func (f *File) split(s string, o Options) (entries []entry, read func(entry) (re
 // encode gives a record its key, and returns it as it is sent and as JSON.
 func (o Options) encode(r readback.Record) (encoded, plain readback.Record, err error) {
 	encoded, plain = r, r
-	if encoded.Value, plain.Value, err = o.Schemas.Encode(o.Topic, false, r.Value); err != nil {
+	if o.isNamedBinary() {
+		encoded.Value, plain.Value, err = o.Schemas.EncodeBinary(o.Topic, r.Value)
+	} else {
+		encoded.Value, plain.Value, err = o.Schemas.Encode(o.Topic, false, r.Value)
+	}
+	if err != nil {
 		return encoded, plain, err
 	}
 	if o.Key != "" {

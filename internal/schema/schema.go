@@ -139,11 +139,20 @@ var header sr.ConfluentHeader
 // Encode returns the bytes of a key or a value that is given as JSON, and the JSON that Registry.Decode returns for them.
 // A string needs no quotes. Data that another registry has framed gets this one's id. Null, and data without a schema, stay as they are.
 func (s *Set) Encode(topic string, isKey bool, data []byte) (encoded, plain []byte, err error) {
+	return s.encode(topic, isKey, data, (*binding).body)
+}
+
+// EncodeBinary is Encode for a value that is encoded already. It never takes the bytes for JSON, such as the Avro long 24 for "0".
+func (s *Set) EncodeBinary(topic string, data []byte) (encoded, plain []byte, err error) {
+	return s.encode(topic, false, data, (*binding).binaryBody)
+}
+
+func (s *Set) encode(topic string, isKey bool, data []byte, bodyOf func(*binding, []byte) ([]byte, error)) (encoded, plain []byte, err error) {
 	b := s.find(topic, isKey)
 	if b == nil || data == nil {
 		return data, data, nil
 	}
-	body, err := b.body(data)
+	body, err := bodyOf(b, data)
 	if err == nil {
 		plain, err = b.codec.decode(body)
 	}
@@ -161,16 +170,25 @@ func (s *Set) Encode(topic string, isKey bool, data []byte) (encoded, plain []by
 	return append(encoded, body...), plain, nil
 }
 
+// binaryBody returns data that is encoded already, without framing.
+func (b *binding) binaryBody(data []byte) ([]byte, error) {
+	if b.source == nil {
+		return data, nil
+	}
+	_, body, err := header.DecodeID(data)
+	if err != nil {
+		return nil, errors.New("it is not in the registry's framing: for bytes without that framing, put bare: before the file")
+	}
+	if b.index != nil && !b.lacksIndex(body) {
+		_, body, err = header.DecodeIndex(body, MaxDepth)
+	}
+	return body, err
+}
+
 // body returns the encoded data without framing.
 func (b *binding) body(data []byte) ([]byte, error) {
-	if _, body, err := header.DecodeID(data); err == nil { // JSON does not begin with a zero
-		if b.source == nil {
-			return data, nil
-		}
-		if b.index != nil && !b.lacksIndex(body) {
-			_, body, err = header.DecodeIndex(body, MaxDepth)
-		}
-		return body, err
+	if _, _, err := header.DecodeID(data); err == nil { // JSON does not begin with a zero
+		return b.binaryBody(data)
 	}
 	if b.isBare(data) {
 		return data, nil
