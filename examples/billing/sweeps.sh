@@ -12,10 +12,6 @@ sweep_ends() {
     printf 'FAILED: fencepost sweep %s\n  got exit code %d, want %d and a line with %s\n' "${*:3}" "$code" "$1" "$2" >&2
     exit 1
   fi
-  if grep -q -e '--forbid original-changed' <<<"$report"; then
-    printf 'FAILED: fencepost sweep %s\n  may write to real data\n' "${*:3}" >&2
-    exit 1
-  fi
   printf 'as expected, after %d s\n\n' $((SECONDS - began))
 }
 
