@@ -11,7 +11,7 @@ func (s *Store) OnChange(save func(*saved.Share)) {
 	s.save = save
 }
 
-// saveLocked must be called after a request has changed a partition.
+// saveLocked must be called after each change of a partition, also by the end of a lock or a session.
 func (s *Store) saveLocked(id string, k Key, p *partition) {
 	if p.savedStart == p.start {
 		return

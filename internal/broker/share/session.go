@@ -105,6 +105,7 @@ func (s *Store) closeLocked(m Member) {
 	for _, k := range s.removeLocked(m) {
 		if p := s.partitionLocked(m.Group, k); p != nil {
 			p.releaseIf(func(r *record) bool { return r.member == m.ID })
+			s.saveLocked(m.Group, k, p)
 		}
 	}
 }
