@@ -106,7 +106,7 @@ func (b *Broker) deleteShareGroupOffsets(r *kmsg.DeleteShareGroupOffsetsRequest)
 		switch t := b.topicByName(asked.Topic); {
 		case t == nil:
 			result.ErrorCode, result.ErrorMessage = kerr.UnknownTopicOrPartition.Code, new(unknownPartitionText)
-		case b.shares.Delete(func(id string, k share.Key) bool { return id == r.GroupID && k.TopicID == t.id }) == 0:
+		case !b.shares.DeleteTopicOf(r.GroupID, t.id):
 			result.ErrorCode, result.ErrorMessage = kerr.UnknownTopicOrPartition.Code, new("There is no offset information to delete.")
 		default:
 			result.TopicID = t.id
@@ -116,13 +116,8 @@ func (b *Broker) deleteShareGroupOffsets(r *kmsg.DeleteShareGroupOffsetsRequest)
 	return resp
 }
 
-// forgetShared must be called after a topic was deleted.
-func (b *Broker) forgetShared(t *topic) {
-	b.shares.Delete(func(_ string, k share.Key) bool { return k.TopicID == t.id })
-}
-
 // forgetDeletedShareGroups must be called after groups were deleted. It asks while the store is locked, because a member
 // may be creating the group again.
 func (b *Broker) forgetDeletedShareGroups() {
-	b.shares.Delete(func(id string, _ share.Key) bool { return b.groups.Check(id, group.Share) != nil })
+	b.shares.DeleteGroups(func(id string) bool { return b.groups.Check(id, group.Share) != nil })
 }

@@ -13,6 +13,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/lists"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"go.uber.org/goleak"
@@ -90,12 +91,13 @@ func (h *harness) runSteps(steps ...step) {
 	}
 }
 
-// checkUsage compares the coordinator's counters for its limits with what it stores.
+// checkUsage compares the coordinator's counters and indexes with what it stores.
 func (h *harness) checkUsage() {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	var bytes int64
 	offsets := 0
+	byTopic, byProducer := lists.Index[string, *group]{}, lists.Index[int64, *group]{}
 	for id, g := range h.groups {
 		bytes += int64(overhead + len(id))
 		if g.consumer != nil {
@@ -111,18 +113,24 @@ func (h *harness) checkUsage() {
 		for topic, partitions := range g.offsets {
 			for _, o := range partitions {
 				bytes += o.size(topic)
+				byTopic.Add(topic, g)
 				offsets++
 			}
 		}
-		for _, pending := range g.pending {
+		for producerID, pending := range g.pending {
+			byProducer.Add(producerID, g)
 			for p, o := range pending {
 				bytes += o.size(p.Topic)
+				byTopic.Add(p.Topic, g)
 				offsets++
 			}
 		}
 	}
 	if bytes != h.bytes || offsets != h.offsets {
 		h.t.Errorf("the coordinator counts %d bytes and %d offsets, and stores %d and %d", h.bytes, h.offsets, bytes, offsets)
+	}
+	if !reflect.DeepEqual(h.byTopic, byTopic) || !reflect.DeepEqual(h.byProducer, byProducer) {
+		h.t.Errorf("the indexes are %v and %v, want %v and %v", h.byTopic, h.byProducer, byTopic, byProducer)
 	}
 }
 

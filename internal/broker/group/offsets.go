@@ -111,11 +111,11 @@ func (g *classicGroup) checkCommit(ref MemberRef) error {
 // storeLocked stores an offset in place of the previous one.
 func (c *Coordinator) storeLocked(g *group, o PartitionOffset, committed int64) error {
 	old, replaces := g.offsets[o.Topic][o.Number]
-	if err := c.reserveOffsetLocked(o, replaces); err != nil {
+	if err := c.reserveOffsetLocked(g, o, replaces); err != nil {
 		return err
 	}
 	if replaces {
-		c.releaseOffsetLocked(o.Topic, old.CommittedOffset)
+		c.releaseOffsetLocked(g, o.Topic, old.CommittedOffset)
 	}
 	if g.offsets[o.Topic] == nil {
 		g.offsets[o.Topic] = map[int32]storedOffset{}
@@ -127,7 +127,7 @@ func (c *Coordinator) storeLocked(g *group, o PartitionOffset, committed int64) 
 
 // reserveOffsetLocked checks the limits for an offset and counts it. The caller
 // releases the offset that it replaces, if any.
-func (c *Coordinator) reserveOffsetLocked(o PartitionOffset, replaces bool) error {
+func (c *Coordinator) reserveOffsetLocked(g *group, o PartitionOffset, replaces bool) error {
 	if exceedsJavaLength(o.Metadata, maxMetadata) {
 		return kerr.OffsetMetadataTooLarge
 	}
@@ -138,12 +138,14 @@ func (c *Coordinator) reserveOffsetLocked(o PartitionOffset, replaces bool) erro
 		return err
 	}
 	c.offsets++
+	c.byTopic.Add(o.Topic, g)
 	return nil
 }
 
-func (c *Coordinator) releaseOffsetLocked(topic string, o CommittedOffset) {
+func (c *Coordinator) releaseOffsetLocked(g *group, topic string, o CommittedOffset) {
 	c.offsets--
 	c.bytes -= o.size(topic)
+	c.byTopic.Remove(topic, g)
 }
 
 // exceedsJavaLength reports whether text has more than n UTF-16 units.
@@ -161,8 +163,11 @@ func exceedsJavaLength(text string, n int) bool {
 // transactions.
 func (c *Coordinator) deleteOffsetLocked(g *group, p Partition) {
 	if o, ok := g.offsets[p.Topic][p.Number]; ok {
-		c.releaseOffsetLocked(p.Topic, o.CommittedOffset)
+		c.releaseOffsetLocked(g, p.Topic, o.CommittedOffset)
 		delete(g.offsets[p.Topic], p.Number)
+		if len(g.offsets[p.Topic]) == 0 {
+			delete(g.offsets, p.Topic)
+		}
 		c.publishOffsetLocked(g, p)
 	}
 	for producerID := range g.pending {
@@ -174,7 +179,6 @@ func (c *Coordinator) deleteTopicLocked(g *group, topic string) {
 	for n := range g.offsets[topic] {
 		c.deleteOffsetLocked(g, Partition{topic, n})
 	}
-	delete(g.offsets, topic)
 	for producerID, pending := range g.pending {
 		for p := range pending {
 			if p.Topic == topic {
@@ -279,7 +283,7 @@ func (g *group) isSubscribed(topic string) bool {
 func (c *Coordinator) DeleteTopic(name string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	for _, g := range c.groups {
+	for g := range c.byTopic[name] {
 		c.deleteTopicLocked(g, name)
 	}
 }

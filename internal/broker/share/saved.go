@@ -44,7 +44,9 @@ func (s *Store) Save() (all []*saved.Share) {
 func (s *Store) Restore(c *saved.Share) error {
 	id, k := string(c.Group), Key{c.TopicID, c.Number}
 	if c.Start == NoOffset {
-		s.Delete(func(other string, at Key) bool { return other == id && at == k })
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		s.deleteLocked(id, k)
 		return nil
 	}
 	if err := s.Add(id, k); err != nil {
