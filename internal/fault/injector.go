@@ -135,8 +135,9 @@ func (in *Injector) Add(r Rule) (Rule, error) {
 	if i := slices.IndexFunc(in.rules, func(a *activeRule) bool { return r.Name != "" && a.rule.Name == r.Name }); i >= 0 {
 		return Rule{}, fmt.Errorf("fault %q: %w by %q", r, ErrNameTaken, in.rules[i].text)
 	}
-	in.rules = append(in.rules, newActiveRule(r, in.seed, in.requestCounts()))
-	in.updateIndexLocked()
+	added := newActiveRule(r, in.seed, in.requestCounts())
+	in.rules = append(in.rules, added)
+	in.extendIndexLocked(in.rulesByAPI.Load(), in.observers.Load(), added)
 	return r, nil
 }
 
@@ -214,12 +215,19 @@ func (in *Injector) Reset() {
 
 // Status returns the status of each rule, in the order in which they were added.
 func (in *Injector) Status() []Status {
+	return in.StatusOf(func(string) bool { return true })
+}
+
+// StatusOf is Status for the rules whose text is wanted. It calls isWanted while the Injector is locked.
+func (in *Injector) StatusOf(isWanted func(rule string) bool) []Status {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	requests := in.requestCounts()
-	all := make([]Status, len(in.rules))
-	for i, a := range in.rules {
-		all[i] = a.status(requests)
+	all := []Status{}
+	for _, a := range in.rules {
+		if isWanted(a.text) {
+			all = append(all, a.status(requests))
+		}
 	}
 	return all
 }
@@ -303,6 +311,11 @@ func (in *Injector) requestCounts() []uint64 {
 
 // updateIndexLocked rebuilds rulesByAPI and observers after the rules have changed.
 func (in *Injector) updateIndexLocked() {
+	in.extendIndexLocked(nil, nil, in.rules...)
+}
+
+// extendIndexLocked replaces rulesByAPI and observers by copies of two indexes with further rules. The indexes may be nil.
+func (in *Injector) extendIndexLocked(oldFaults, oldObservers *ruleIndex, added ...*activeRule) {
 	in.notifyLocked()
 	if len(in.rules) == 0 {
 		in.rulesByAPI.Store(nil)
@@ -310,7 +323,12 @@ func (in *Injector) updateIndexLocked() {
 		return
 	}
 	faults, observers := make(ruleIndex, len(in.requests)), make(ruleIndex, len(in.requests))
-	for _, a := range in.rules {
+	if oldFaults != nil {
+		// A request may still read the old lists. It does not look past their ends, so append may use their capacity.
+		copy(faults, *oldFaults)
+		copy(observers, *oldObservers)
+	}
+	for _, a := range added {
 		index := faults
 		if a.rule.IsObserver() {
 			index = observers

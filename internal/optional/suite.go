@@ -125,10 +125,11 @@ func (su *suite) recordRules() {
 }
 
 func (su *suite) recordRulesLocked() {
-	for _, now := range su.server.Faults.Status() {
+	isShared := func(rule string) bool { return su.sources[rule] != fromTest }
+	for _, now := range su.server.Faults.StatusOf(isShared) {
 		rule := now.Rule.String()
 		before, known := su.shared[rule]
-		if su.sources[rule] == fromTest || before.Fired > 0 {
+		if before.Fired > 0 {
 			continue
 		}
 		if now.Rule.IsObserver() {
