@@ -9,7 +9,7 @@ func (j *Journal) BeforeTrim(ctx context.Context) error {
 		return err
 	}
 	defer j.endRead()
-	j.readFacts(ctx, func(string) bool { return true })
+	j.readFacts(ctx, topicSet{all: true})
 	for name := range j.Counts() {
 		c, err := j.Contents(ctx, name)
 		if err != nil {

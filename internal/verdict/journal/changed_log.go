@@ -54,7 +54,7 @@ func (j *Journal) readBeforeRemoval(topic string) {
 	ctx := context.Background()
 	if j.beginRead(ctx) == nil {
 		defer j.endRead()
-		j.readFacts(ctx, func(name string) bool { return name == topic })
+		j.readFacts(ctx, topicSet{names: map[string]bool{topic: true}})
 	}
 }
 
@@ -85,8 +85,8 @@ func (j *Journal) Truncated(topic string, number int32, end int64) {
 	reopened := j.state.endedFrom(p, end)
 	l.truncate(end)
 	p.start, p.end = min(p.start, end), min(p.end, end)
-	if from, ok := j.countFrom[p.TopicPartition]; ok {
-		j.countFrom[p.TopicPartition] = min(from, end)
+	if from, ok := j.countFrom[p.Topic][p.Partition]; ok {
+		j.countFrom.set(p.TopicPartition, min(from, end))
 	}
 	for _, d := range reopened {
 		s := facts.Span{From: d.Offset, To: d.Offset + int64(d.Count)}

@@ -23,8 +23,9 @@ const fetchWaited = time.Millisecond
 // consumers finds the group that a Fetch request belongs to, because the request names none. It is a group whose offsets the same client id
 // has read or committed. Consumers go on after a Reset, so Reset keeps this.
 type consumers struct {
-	readers   map[named]*reader   // by group
-	known     map[named][]*reader // by client id, the newest last
+	readers   map[named]*reader    // by group
+	byTopic   map[string][]*reader // the same readers
+	known     map[named][]*reader  // by client id, the newest last
 	positions map[onConnection]*position
 	ungrouped map[wire.TopicPartition]bool // a Fetch has belonged to no known group, and may have been that of any
 }
@@ -69,6 +70,10 @@ func (c *consumers) asked(client, group string, tp wire.TopicPartition) *reader 
 	if r == nil {
 		r = &reader{group: group, committed: -1, next: -1}
 		put(&c.readers, named{group, tp}, r)
+		if len(c.readers) == 1 { // put has begun a new map
+			c.byTopic = map[string][]*reader{}
+		}
+		c.byTopic[tp.Topic] = append(c.byTopic[tp.Topic], r)
 	}
 	if all := c.known[named{client, tp}]; len(all) == 0 || all[len(all)-1] != r {
 		all = slices.DeleteFunc(all, func(o *reader) bool { return o == r })

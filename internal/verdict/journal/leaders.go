@@ -68,7 +68,7 @@ func (j *Journal) ReadLog(ctx context.Context) {
 	}
 	defer j.withLock(func() { j.changed = j.changed || ctx.Err() != nil }) // then not everything was read
 	if j.AwaitInFlight(ctx); j.beginRead(ctx) == nil {
-		j.readFacts(ctx, func(string) bool { return true })
+		j.readFacts(ctx, topicSet{all: true})
 		j.endRead()
 	}
 	var written []*partition

@@ -3,6 +3,7 @@ package journal
 import (
 	"cmp"
 	"context"
+	"maps"
 	"slices"
 
 	"github.com/fencepostmq/fencepost/internal/producer"
@@ -12,9 +13,9 @@ import (
 )
 
 // readRuns gets the records of runs from the log, and adds them to the history. If nothing has gone wrong, only two things need them: a
-// transaction that is still open, and equal records from two connections. These are looked for in topics for which ending is true.
+// transaction that is still open, and equal records from two connections. These are looked for in the topics of ending.
 // The caller has called beginRead.
-func (j *Journal) readRuns(ctx context.Context, ending func(topic string) bool) {
+func (j *Journal) readRuns(ctx context.Context, ending topicSet) {
 	var s *state
 	var taken map[facts.Partition][]facts.Delivery
 	j.withLock(func() { s, taken = j.state, j.takeRunsLocked(ending) })
@@ -38,11 +39,22 @@ func (j *Journal) readRuns(ctx context.Context, ending func(topic string) bool) 
 }
 
 // takeRunsLocked removes the runs that a verdict needs, and returns the newest of them that fit into the history.
-func (j *Journal) takeRunsLocked(ending func(topic string) bool) map[facts.Partition][]facts.Delivery {
+func (j *Journal) takeRunsLocked(ending topicSet) map[facts.Partition][]facts.Delivery {
 	s, h := j.state, &j.state.history
+	if len(h.runs) == 0 {
+		return nil
+	}
+	candidates := maps.Keys(ending.names)
+	if ending.all || h.disturbed {
+		candidates = maps.Keys(s.topics)
+	}
 	needed := map[facts.Topic]*topic{}
-	for name, t := range s.topics {
-		if h.disturbed || ending(name) && (t.severalConnections || t.transactional) {
+	for name := range candidates {
+		t := s.topics[name]
+		if t == nil {
+			continue
+		}
+		if h.disturbed || t.severalConnections || t.transactional {
 			needed[t.log.Topic] = t
 		}
 	}
@@ -124,7 +136,7 @@ func (j *Journal) beginRead(ctx context.Context) error {
 func (j *Journal) endRead() { <-j.reading }
 
 // readFacts completes the facts with what only the log has.
-func (j *Journal) readFacts(ctx context.Context, ending func(topic string) bool) {
+func (j *Journal) readFacts(ctx context.Context, ending topicSet) {
 	j.readMarkers(ctx, ending)
 	j.readRuns(ctx, ending)
 }
@@ -150,14 +162,33 @@ func (j *Journal) beforeDeletion(ctx context.Context, body kmsg.Request) {
 		return
 	}
 	defer j.endRead()
-	open := map[string]bool{} // Kafka Streams deletes records all the time, so equal records are no reason to read
-	j.withLock(func() {
-		for l := range j.state.openLedgers {
+	ending := topicSet{all: slices.Contains(names, ""), names: map[string]bool{}}
+	for _, name := range names {
+		ending.names[name] = true
+	}
+	if _, deletesTopics := body.(*kmsg.DeleteTopicsRequest); !deletesTopics {
+		ending = j.withOpenTransactions(ending) // Kafka Streams deletes records all the time, so equal records are no reason to read
+	}
+	j.readFacts(ctx, ending)
+}
+
+// withOpenTransactions returns those topics of a set that are in an open transaction.
+func (j *Journal) withOpenTransactions(topics topicSet) topicSet {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	open := map[string]bool{}
+	for l := range j.state.openLedgers {
+		if topics.has(l.Topic.Name) {
 			open[l.Topic.Name] = true
 		}
-	})
-	_, all := body.(*kmsg.DeleteTopicsRequest)
-	j.readFacts(ctx, func(topic string) bool {
-		return (all || open[topic]) && (slices.Contains(names, topic) || slices.Contains(names, ""))
-	})
+	}
+	return topicSet{names: open}
 }
+
+// A topicSet has all topics, or those with some names.
+type topicSet struct {
+	all   bool
+	names map[string]bool
+}
+
+func (s topicSet) has(name string) bool { return s.all || s.names[name] }

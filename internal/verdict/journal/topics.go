@@ -2,7 +2,6 @@ package journal
 
 import (
 	"context"
-	"maps"
 	"math/rand/v2"
 	"slices"
 	"time"
@@ -39,6 +38,25 @@ func (t *topic) countProducer(id int64) {
 		t.producers[id] = struct{}{}
 		t.counts.Producers = len(t.producers)
 	}
+}
+
+// offsetsByTopic has offsets by topic and partition.
+type offsetsByTopic map[string]map[int32]int64
+
+func (o offsetsByTopic) set(tp wire.TopicPartition, offset int64) {
+	if o[tp.Topic] == nil {
+		o[tp.Topic] = map[int32]int64{}
+	}
+	o[tp.Topic][tp.Partition] = offset
+}
+
+func (o offsetsByTopic) partitions() (all []wire.TopicPartition) {
+	for name, offsets := range o {
+		for number := range offsets {
+			all = append(all, wire.TopicPartition{Topic: name, Partition: number})
+		}
+	}
+	return all
 }
 
 // A deletedTopic keeps its verdict. topic is nil if it was only read.
@@ -102,7 +120,7 @@ func (j *Journal) partitionLocked(name string, number int32) *partition {
 		if s.topics[name] == nil {
 			s.topics[name] = &topic{log: j.logs[name], producers: map[int64]struct{}{}}
 		}
-		p = &partition{TopicPartition: tp, topic: s.topics[name], ledger: l, random: rand.Uint64(), start: j.countFrom[tp]}
+		p = &partition{TopicPartition: tp, topic: s.topics[name], ledger: l, random: rand.Uint64(), start: j.countFrom[name][number]}
 		s.partitions[tp], p.topic.severalPartitions = p, p.topic.severalPartitions || number > 0
 	}
 	s.lastPartition = p
@@ -148,8 +166,7 @@ func (j *Journal) DeleteTopic(name string) { j.withLock(func() { j.deleteTopicLo
 
 // deleteTopicLocked removes a deleted topic. Its verdict stays.
 func (j *Journal) deleteTopicLocked(name string) {
-	maps.DeleteFunc(j.countFrom, func(tp wire.TopicPartition, _ int64) bool { return tp.Topic == name })
-	maps.DeleteFunc(j.state.partitions, func(tp wire.TopicPartition, _ *partition) bool { return tp.Topic == name })
+	delete(j.countFrom, name)
 	for _, r := range j.inFlight.requests {
 		r.deleted = append(r.deleted, name)
 	}
@@ -157,15 +174,14 @@ func (j *Journal) deleteTopicLocked(name string) {
 	if s.lastPartition = nil; log == nil {
 		return
 	}
-	for _, l := range log.ledgers {
+	for number, l := range log.ledgers { // each partition has a ledger
 		l.Deleted = true
+		delete(s.partitions, wire.TopicPartition{Topic: name, Partition: number})
 	}
 	j.ledgers -= len(log.ledgers)
 	s.deleted = append(s.deleted[max(0, len(s.deleted)+1-maxDeleted):], deletedTopic{log, s.topics[name]})
-	for n, r := range j.consumers.readers {
-		if n.Topic == name {
-			r.committed, r.next = -1, -1
-		}
+	for _, r := range j.consumers.byTopic[name] {
+		r.committed, r.next = -1, -1
 	}
 	delete(s.topics, name)
 	delete(j.logs, name)
