@@ -81,9 +81,12 @@ func (b *Broker) commitOffsets(r *kmsg.OffsetCommitRequest, resp *kmsg.OffsetCom
 	}
 	results, err := commit(c)
 	for i, code := range codes {
-		if *code = errorCode(err); err == nil {
-			*code = errorCode(results[i])
+		result := err
+		if err == nil {
+			result = results[i]
 		}
+		*code = errorCode(result)
+		b.logCommitLimit(r.Group, result)
 	}
 	for _, t := range topics {
 		if b.topicByName(t.name) != t { // it was deleted meanwhile, perhaps before its offsets were stored

@@ -10,7 +10,7 @@ import (
 	"go.uber.org/zap"
 )
 
-// This file logs why a group rejects a member. Many clients just try again for ever, and say nothing.
+// This file logs why a group rejects a member or a commit. Many clients just try again for ever, and say nothing.
 
 // routineErrors are part of an ordinary rebalance or restart.
 var routineErrors = []int16{
@@ -21,6 +21,14 @@ var routineErrors = []int16{
 type rejection struct {
 	group string
 	code  int16
+}
+
+// logCommitLimit warns once for each group if err is a limit of package group, because the response to a commit has no message.
+func (b *Broker) logCommitLimit(group string, err error) {
+	code := errorCode(err)
+	if code == kerr.PolicyViolation.Code && b.rejections.add(rejection{group, code}) {
+		b.options.Log.Warn("a group has rejected a commit", zap.String("group", group), zap.String("reason", err.Error()))
+	}
 }
 
 // logRejection warns once for each group and error.

@@ -24,7 +24,7 @@ func (e *messageError) Unwrap() error { return e.kind }
 var (
 	errTooManyProtocols = errorf(kerr.PolicyViolation, "too many protocols: a member may offer at most %d", maxProtocols)
 	errTooManyRegexes   = errorf(kerr.PolicyViolation, "too many regular expressions: the members of a group may have at most %d different ones", maxRegexes)
-	errTooManyGroups    = errorf(kerr.PolicyViolation, "too many groups: delete some of the %d groups with DeleteGroups", maxGroups)
+	errTooManyGroups    = errorf(kerr.PolicyViolation, "too many groups: the limit is %d; delete some with fencepost groups delete", maxGroups)
 	errTooManyOffsets   = errorf(kerr.PolicyViolation, "too many committed offsets: the limit for all groups together is %d; delete groups or offsets", maxOffsets)
 	errTooManyBytes     = errorf(kerr.PolicyViolation, "too many bytes: members and offsets of all groups together may need at most %d; delete groups", maxBytes)
 )

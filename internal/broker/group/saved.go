@@ -109,15 +109,19 @@ func restoreOffset(s saved.Offset) pendingOffset {
 func (c *Coordinator) Restore(s saved.Group) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	g := c.groups[string(s.ID)]
 	if s.Deleted {
-		if g := c.groups[string(s.ID)]; g != nil {
+		if g != nil {
 			c.deleteLocked(g)
 		}
 		return nil
 	}
-	g, err := c.createLocked(string(s.ID))
-	if err != nil {
-		return err
+	if g == nil {
+		// maxGroups does not apply, because an entry may list a new group before the deletions that made way for it.
+		var err error
+		if g, err = c.addLocked(string(s.ID)); err != nil {
+			return err
+		}
 	}
 	if err := c.restoreTypeLocked(g, s); err != nil {
 		return err
