@@ -27,6 +27,19 @@ func TestBench(t *testing.T) {
 	})
 }
 
+func TestGrowth(t *testing.T) {
+	tier.Need(t, tier.EndToEnd)
+	var out strings.Builder
+	if err := run(t.Context(), []string{"-short", "-growth"}, &out); err != nil {
+		t.Fatal(err)
+	}
+	for _, row := range []string{"delete 20 topics", "a start after 20", "add 2 rules", "compact one record, beside 2 MB"} {
+		if !strings.Contains(out.String(), "\n| "+row) {
+			t.Errorf("no row begins with %q in:\n%s", row, &out)
+		}
+	}
+}
+
 // checkTables runs bench, which must print a table for each list of workloads, and delete its temporary files.
 func checkTables(t *testing.T, args []string, want ...[]workload) {
 	tmp := t.TempDir()

@@ -9,6 +9,7 @@
 //	go run ./bench -against kfake    compares with kfake in place of the baseline
 //	go run ./bench -against FILE     compares with another build of Fencepost
 //	go run ./bench -data             compares --data with memory, and with kfake's DataDir
+//	go run ./bench -growth           compares the CPU time of small jobs with that of ten times the work
 //	go run ./bench -build FILE       measures this build in place of the source
 package main
 
@@ -49,10 +50,14 @@ func run(ctx context.Context, args []string, out io.Writer) error {
 	only := flags.String("only", "", "measure only the workloads with this text in their name")
 	gateway := flags.Bool("gateway", false, "measure a gateway against a plain TCP relay, with Fencepost behind both")
 	data := flags.Bool("data", false, "measure Fencepost with --data against Fencepost in memory, and against kfake with DataDir")
+	grow := flags.Bool("growth", false, "measure how the CPU time of some jobs grows with ten times the work")
 	short := flags.Bool("short", false, "one round with a fiftieth of the requests")
 	against := flags.String("against", "", "compare with kfake, or with the Fencepost in this file, in place of the baseline")
 	if err := flags.Parse(args); err != nil {
 		return err
+	}
+	if *rounds < 1 {
+		return fmt.Errorf("invalid -rounds %d: want 1 or more", *rounds)
 	}
 	share := 1
 	if *short {
@@ -63,6 +68,13 @@ func run(ctx context.Context, args []string, out io.Writer) error {
 		return err
 	}
 	defer remove()
+	if *grow {
+		if *gateway || *data || *against+*only != "" {
+			return errors.New("-growth excludes -gateway, -data, -against and -only")
+		}
+		printMachine(out, *rounds)
+		return printGrowth(ctx, out, fencepost, *rounds, share)
+	}
 	tables, err := chooseTables(ctx, fencepost, *against, *gateway, *data)
 	if err != nil {
 		return err
@@ -71,11 +83,11 @@ func run(ctx context.Context, args []string, out io.Writer) error {
 		tables[i].workloads = slices.DeleteFunc(slices.Clone(tables[i].workloads), func(w workload) bool { return !strings.Contains(w.name, *only) })
 	}
 	tables = slices.DeleteFunc(tables, func(t table) bool { return len(t.workloads) == 0 })
-	if len(tables) == 0 || *rounds < 1 {
-		return fmt.Errorf("nothing to measure in %d rounds of the workloads with %q in their name", *rounds, *only)
+	if len(tables) == 0 {
+		return fmt.Errorf("no workload has %q in its name", *only)
 	}
 
-	fmt.Fprintf(out, "%d rounds on %d cores of %s, %s %s/%s\n", *rounds, runtime.NumCPU(), processor(), runtime.Version(), runtime.GOOS, runtime.GOARCH)
+	printMachine(out, *rounds)
 	for _, t := range tables {
 		fmt.Fprintf(out, "\n| | %s | %s | ratio | goal |\n|---|---|---|---|---|\n", t.names[0], t.names[1])
 		for _, w := range t.workloads {
@@ -100,6 +112,10 @@ func run(ctx context.Context, args []string, out io.Writer) error {
 		}
 	}
 	return nil
+}
+
+func printMachine(out io.Writer, rounds int) {
+	fmt.Fprintf(out, "%d rounds on %d cores of %s, %s %s/%s\n", rounds, runtime.NumCPU(), processor(), runtime.Version(), runtime.GOOS, runtime.GOARCH)
 }
 
 // A table compares Fencepost, which comes first, with another server.
@@ -160,16 +176,23 @@ func (g goal) judge(ratio float64) (text string) {
 	return text
 }
 
-// print writes the medians of all rounds. A ratio compares measurements of the same round,
-// because a busy machine slows down both.
+// ratioCells returns the cells "ratio" and "goal" of a row. a and b have a value for each round. A ratio compares
+// measurements of the same round, because a busy machine slows down both.
+func (g goal) ratioCells(a, b []float64) string {
+	ratios := make([]float64, len(a))
+	for i := range a {
+		ratios[i] = a[i] / b[i]
+	}
+	return fmt.Sprintf("**%.2f** (%.2f to %.2f) | %s", median(ratios), slices.Min(ratios), slices.Max(ratios), g.judge(median(ratios)))
+}
+
+// print writes the medians of all rounds.
 func (m metric) print(out io.Writer, w workload, ours, baseline []sample) {
-	var a, b, ratios []float64
+	var a, b []float64
 	for i := range ours {
 		a, b = append(a, m.value(ours[i])), append(b, m.value(baseline[i]))
-		ratios = append(ratios, a[i]/b[i])
 	}
-	fmt.Fprintf(out, "| %s: %s | %s | %s | **%.2f** (%.2f to %.2f) | %s |\n",
-		w.name, m.name, threeDigits(median(a)), threeDigits(median(b)), median(ratios), slices.Min(ratios), slices.Max(ratios), m.goal.judge(median(ratios)))
+	fmt.Fprintf(out, "| %s: %s | %s | %s | %s |\n", w.name, m.name, threeDigits(median(a)), threeDigits(median(b)), m.goal.ratioCells(a, b))
 }
 
 func median[T cmp.Ordered](values []T) T {
