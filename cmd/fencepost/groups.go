@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"fmt"
 	"maps"
 	"net/http"
@@ -36,6 +37,12 @@ func newListing[T any](c *client, name, short string, format func(T) string) *co
 func newGroups() *cobra.Command {
 	var c client
 	cmd := newListing(&c, "groups", "List consumer groups with their members and lag", formatGroup)
+	cmd.AddCommand(&cobra.Command{
+		Use: "delete GROUP...", Short: "Delete groups without members, and their committed offsets", Args: cobra.MinimumNArgs(1),
+		RunE: forEachArg(func(ctx context.Context, name string) ([]byte, error) {
+			return c.read(ctx, http.MethodDelete, "/groups/"+url.PathEscape(name), nil)
+		}),
+	})
 	cmd.AddCommand(&cobra.Command{
 		Use:   "remove-members GROUP [MEMBER...]",
 		Short: "Remove members by id or instance id (default: all but static ones)",

@@ -126,6 +126,8 @@ func suggestion(err error, cmd *cobra.Command) string {
 		return cmd.CommandPath() + " --help"
 	case errors.As(err, &apiErr) && cmd.HasParent() && cmd.Parent().Name() == "topics":
 		return "fencepost topics, to see the topics that the broker has"
+	case errors.As(err, &apiErr) && cmd.HasParent() && cmd.Parent().Name() == "groups":
+		return "fencepost groups, to see the groups and their members"
 	case errors.As(err, &apiErr):
 		return "fencepost faults, fencepost verdict or fencepost events, to see what the broker has"
 	case errors.As(err, &listenErr) && listenErr.HTTP:

@@ -44,5 +44,6 @@ func TestTopicsOfRealCluster(t *testing.T) {
 	gateway.start("--upstream", cluster)
 	gateway.want("topics create orders:3", 0, "")
 	gateway.want("topics delete orders", 2, "deleting a topic is not possible")
+	gateway.want("groups delete billing", 2, "deleting a group is not possible")
 	gateway.want("topics", 0, "orders  3 partitions")
 }

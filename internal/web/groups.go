@@ -36,6 +36,20 @@ func (s *Server) listGroups(w http.ResponseWriter, r *http.Request) error {
 	return writeJSON(w, http.StatusOK, append([]Group{}, all...))
 }
 
+func (s *Server) deleteGroup(w http.ResponseWriter, r *http.Request) error {
+	group := r.PathValue("group")
+	err := s.o.DeleteGroup(r.Context(), group)
+	if errors.Is(err, admin.ErrNotFound) {
+		return &Error{Status: http.StatusNotFound, Message: err.Error()}
+	}
+	if err != nil {
+		return &Error{Status: http.StatusConflict, Message: err.Error()}
+	}
+	s.o.Log.Info("group deleted", zap.String("group", group))
+	w.WriteHeader(http.StatusNoContent)
+	return nil
+}
+
 func (s *Server) removeMembers(w http.ResponseWriter, r *http.Request) error {
 	group, members := r.PathValue("group"), r.URL.Query()["member"]
 	if err := s.o.Clients.RemoveMembers(r.Context(), group, members...); err != nil {

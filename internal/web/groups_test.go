@@ -2,6 +2,7 @@ package web
 
 import (
 	"context"
+	"errors"
 	"strings"
 	"testing"
 
@@ -46,9 +47,13 @@ func (onlyBilling) Transactions(context.Context) ([]admin.Transaction, error) {
 func TestClientsStatus(t *testing.T) {
 	h := newHarness(t)
 	h.server.o.Clients = onlyBilling{}
+	h.server.o.DeleteGroup = func(_ context.Context, group string) error {
+		return map[string]error{"other": admin.ErrNotFound, "busy": errors.New("it has members")}[group]
+	}
 	for request, want := range map[string]int{
 		"GET /positions": 200, "GET /transactions": 200,
 		"DELETE /groups/billing/members?member=a&member=b": 204, "DELETE /groups/other/members": 404,
+		"DELETE /groups/billing": 204, "DELETE /groups/other": 404, "DELETE /groups/busy": 409,
 		"POST /transactions/billing/abort": 204, "POST /transactions/other/abort": 404,
 		"GET /wait/assigned?group=billing&members=2": 204, "GET /wait/assigned?group=other": 504,
 		"GET /wait/assigned": 400, "GET /wait/assigned?group=billing&members=0": 400,

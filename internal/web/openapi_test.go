@@ -101,14 +101,11 @@ func checkResponse(t testing.TB, r *http.Request, w *httptest.ResponseRecorder) 
 			path = prefix + name
 		}
 	}
-	for prefix, template := range map[string]string{"/groups/": "{group}/members", "/transactions/": "{id}/abort"} {
-		if strings.HasPrefix(path, prefix) {
-			path = prefix + template
+	for prefix, template := range map[string]string{"/groups/": "{group}", "/transactions/": "{id}", "/topics/": "{topic}"} {
+		if rest, ok := strings.CutPrefix(path, prefix); ok {
+			name, _, _ := strings.Cut(rest, "/")
+			path = prefix + template + rest[len(name):]
 		}
-	}
-	if rest, ok := strings.CutPrefix(path, "/topics/"); ok {
-		topic, _, _ := strings.Cut(rest, "/")
-		path = "/topics/{topic}" + rest[len(topic):]
 	}
 	root, _ := openAPI()
 	response := root.get("paths", path, strings.ToLower(r.Method), "responses", fmt.Sprint(w.Code))

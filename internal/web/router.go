@@ -41,6 +41,7 @@ func (s *Server) routes() []route {
 		{"POST", "/brokers/{id}/crash", []string{"detect", "down"}, s.crashBroker},
 		{"POST", "/leaders/{partition}", []string{"to"}, s.moveLeader},
 		{"GET", "/groups", nil, s.listGroups},
+		{"DELETE", "/groups/{group}", nil, s.deleteGroup},
 		{"DELETE", "/groups/{group}/members", []string{"member"}, s.removeMembers},
 		{"GET", "/positions", nil, s.listPositions},
 		{"GET", "/transactions", nil, s.listTransactions},

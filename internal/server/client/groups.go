@@ -28,6 +28,14 @@ func (c *Client) RemoveMembers(ctx context.Context, group string, members ...str
 	})
 }
 
+// DeleteGroup deletes a group without members. It fails for a real cluster, whose groups may belong to others.
+func (c *Client) DeleteGroup(ctx context.Context, group string) error {
+	if _, err := c.Backend.Memory("deleting a group"); err != nil {
+		return err
+	}
+	return c.With(ctx, func(ctx context.Context, client *kgo.Client) error { return admin.DeleteGroup(ctx, client, group) })
+}
+
 // Transactions returns the open transactions, with short producer ids.
 func (c *Client) Transactions(ctx context.Context) (all []admin.Transaction, err error) {
 	err = c.With(ctx, func(ctx context.Context, client *kgo.Client) error {

@@ -507,6 +507,20 @@ paths:
         "200":
           description: In the order of their names.
           content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/Group"}}, examples: {one: {value: [{group: billing, state: Stable, partitions: [{topic: orders, partition: 0, committed: 7, lag: 3, position: 10}]}]}}}}
+  /groups/{group}:
+    delete:
+      summary: Delete a group with its committed offsets
+      description: The group must have no members. It is not possible in front of a real cluster.
+      parameters:
+        - {name: group, in: path, required: true, schema: {type: string}}
+      responses:
+        "204": {description: It is deleted.}
+        "404":
+          description: There is no such group.
+          content: {application/json: {schema: {$ref: "#/components/schemas/Error"}, examples: {one: {value: {error: 'there is no group "biling", only "billing"'}}}}}
+        "409":
+          description: The group has members, or belongs to a real cluster.
+          content: {application/json: {schema: {$ref: "#/components/schemas/Error"}, examples: {one: {value: {error: 'the group "billing" has members: stop them, or remove dead ones with fencepost groups remove-members'}}}}}
   /groups/{group}/members:
     delete:
       summary: Remove members from a consumer group
