@@ -136,6 +136,14 @@ func (g *Gateway) EachTopic(yield func(name string, partitions int, records int6
 	}
 }
 
+// HasTopic reports whether the cluster has a topic that is not internal.
+func (g *Gateway) HasTopic(name string) bool {
+	ctx, cancel := withTimeout()
+	defer cancel()
+	topics, _ := kadm.NewClient(g.client).ListTopics(ctx) // after an error it has none, as for EachTopic
+	return topics.Has(name)
+}
+
 // Producers returns the newest batch of each producer of a partition, or false if there is no such partition.
 func (g *Gateway) Producers(topic string, partition int32) ([]producer.Memory, bool) {
 	ctx, cancel := withTimeout()

@@ -40,7 +40,7 @@ func (h HTTP) Start(started server.Broker) (stop func(context.Context), err erro
 		OnReset: b.Reset, OnScenario: tests.startScenario, Cluster: b, Finish: b.Finish, Connections: b.Connections, Rebalance: b.Rebalance,
 		HasPassword: passwordCheck(s.Config), SetUser: b.SetUser, RemoveUser: b.RemoveUser,
 		Advertise: b.Advertise, Advertises: s.Host.Advertises, Producers: s.Backend.Producers, Groups: b.Groups, Clients: b, Logs: b, TopicAdmin: s, Write: s.Write,
-		Schemas: schemas, RegistryURL: s.RegistryURL, Suite: tests.suite, DeleteGroup: s.Client.DeleteGroup,
+		Schemas: schemas, RegistryURL: s.RegistryURL, Suite: tests.suite, DeleteGroup: s.Client.DeleteGroup, HasTopic: s.Backend.HasTopic,
 		Command: func() []string { return commandLine(s) },
 		Topics:  func() []web.Topic { return listTopics(s) },
 	})

@@ -93,7 +93,7 @@ func newHarnessWith(t testing.TB, o journal.Options) *harness {
 		OnScenario: func(_ context.Context, _ ScenarioStep, text []byte) error {
 			return fmt.Errorf("a scenario of %d bytes", len(text))
 		},
-		Connections: func() (open, opened int64) { return 3, 7 }, Rebalance: b.Rebalance,
+		Connections: func() (open, opened int64) { return 3, 7 }, Rebalance: b.Rebalance, HasTopic: b.HasTopic,
 		SetUser: func(string, string) {}, RemoveUser: func(name string) error { return fmt.Errorf("there is no user %q", name) },
 		Advertise: func(address string) error { return fmt.Errorf("invalid address %q", address) },
 		Topics: func() (all []Topic) {

@@ -27,6 +27,7 @@ func (l *loggedCalls) ExpireRecords(topic string, after time.Duration) error {
 func TestLogs(t *testing.T) {
 	h := newHarness(t)
 	h.server.o.Topics = func() []Topic { return []Topic{{Name: "prices"}, {Name: "plain"}} }
+	h.server.o.HasTopic = func(name string) bool { return name == "prices" || name == "plain" }
 	for path, want := range map[string]string{
 		"prices/compact": "204 compact prices", "plain/compact": "409 compact plain", "other/compact": "404 ",
 		"prices/expire-producers": "204 producers prices", "plain/expire-producers": "409 producers plain",

@@ -77,6 +77,7 @@ type Options struct {
 	SetUser     func(name, password string)                       // changes the password of a Kafka user
 	RemoveUser  func(name string) error
 	Topics      func() []Topic
+	HasTopic    func(name string) bool // reports whether Topics has it
 	DeleteGroup func(ctx context.Context, group string) error
 	Groups      func(context.Context) ([]Group, error)
 	Producers   func(topic string, partition int32) ([]producer.Memory, bool) // false if there is no such partition

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"net/http"
-	"slices"
 	"strings"
 
 	"github.com/fencepostmq/fencepost/internal/text"
@@ -38,7 +37,7 @@ func (s *Server) createTopic(w http.ResponseWriter, r *http.Request) error {
 	if name == "" || strings.HasPrefix(name, "{") {
 		return badRequest("invalid topic", "the text NAME[:PARTITIONS[:key=value,...]], such as orders:3", "")
 	}
-	if slices.Contains(s.topicNames(), name) {
+	if s.o.HasTopic(name) {
 		return &Error{Status: http.StatusConflict, Message: fmt.Sprintf("the topic %q exists already", name)}
 	}
 	if err := s.o.TopicAdmin.CreateTopic(spec); err != nil {
@@ -54,9 +53,9 @@ func (s *Server) deleteTopic(w http.ResponseWriter, r *http.Request) error {
 
 // changeTopic calls change with the topic in the path of a request.
 func (s *Server) changeTopic(w http.ResponseWriter, r *http.Request, change func(topic string) error) error {
-	name, known := r.PathValue("topic"), s.topicNames()
-	if !slices.Contains(known, name) {
-		return &Error{Status: http.StatusNotFound, Message: fmt.Sprintf("there is no topic %q", name), Suggestion: text.Suggest(name, known)}
+	name := r.PathValue("topic")
+	if !s.o.HasTopic(name) {
+		return &Error{Status: http.StatusNotFound, Message: fmt.Sprintf("there is no topic %q", name), Suggestion: text.Suggest(name, s.topicNames())}
 	}
 	if err := change(name); err != nil {
 		return &Error{Status: http.StatusConflict, Message: err.Error()}

@@ -21,6 +21,7 @@ type Backend interface {
 	Nodes() []int32 // the ids of all brokers, sorted
 	TopicName(id [16]byte) string
 	EachTopic(yield func(name string, partitions int, records int64))
+	HasTopic(name string) bool // reports whether EachTopic yields it
 	CreateTopic(name string, partitions int32, configs map[string]string) error
 	Partitions() []cluster.PartitionStatus
 	Producers(topic string, partition int32) ([]producer.Memory, bool)
