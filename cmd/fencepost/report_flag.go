@@ -33,8 +33,8 @@ func (f *rootFlags) checkReport(command []string) error {
 	o := f.program.Options
 	o.Command = command
 	s := f.sources(o)
-	s.Add("--data", datadir.Files(f.data)...)
 	if f.data != "" {
+		s.Add("--data", datadir.Files(f.data)...)
 		keyFile, caFile := certificate.Files(f.data)
 		s.Add("--data", keyFile, caFile)
 	}

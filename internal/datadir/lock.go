@@ -21,7 +21,7 @@ var errLocked = errors.New("locked")
 
 // lockFolder locks the file "lock" until it is closed, or the process ends.
 func lockFolder(path string) (*os.File, error) {
-	f, err := os.OpenFile(filepath.Join(path, "lock"), os.O_CREATE|os.O_RDWR, 0o600)
+	f, err := os.OpenFile(filepath.Join(path, lockName), os.O_CREATE|os.O_RDWR, 0o600)
 	if err != nil {
 		return nil, cannotWrite(err)
 	}

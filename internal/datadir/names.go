@@ -13,6 +13,7 @@ import (
 // This file tells our files from those of the user, which may have names like ours, such as 20270105.log.
 
 const (
+	lockName           = "lock"
 	logSuffix          = ".log"
 	snapshotSuffix     = ".snapshot"
 	unfinishedSnapshot = "fencepost-snapshot.tmp"
@@ -24,9 +25,10 @@ func (d *Dir) name(number int, suffix string) string {
 	return filepath.Join(d.path, fmt.Sprintf("%08d%s", number, suffix))
 }
 
-// Files returns the paths of the logs and snapshots in a folder.
+// Files returns the paths of the logs and snapshots in a folder, and of the files with which a new folder begins.
 func Files(path string) (paths []string) {
 	d := Dir{path: path}
+	paths = []string{filepath.Join(path, lockName), d.name(1, logSuffix)}
 	for _, suffix := range []string{logSuffix, snapshotSuffix} {
 		numbers, _ := d.numbers(suffix) // a new folder has none
 		for _, n := range numbers {
