@@ -46,7 +46,7 @@ func TestMySQLOriginal(t *testing.T) {
 		database := newBilling(t, my)
 		write := `mariadb --no-defaults -S "$SOCKET" -u admin -p"$PASSWORD" -e "INSERT INTO $DATABASE.inbox (order_id) VALUES ('{run}')"`
 		env := []string{"SOCKET=" + my.Socket, "PASSWORD=" + servertest.Password, "DATABASE=" + path.Base(database)}
-		r := sweepCommand(t, env, oneCell(t, database, "--setup", write), service(t, "sql-inbox", ""))
+		r := sweepCommand(t, env, oneCell(t, database, unconfined, "--setup", write), service(t, "sql-inbox", ""))
 		wantBypassNote(t, r, `has been changed, first in table "inbox", and the sweep cannot tell by whom`)
 	})
 	t.Run("a login that only the program has", func(t *testing.T) {
