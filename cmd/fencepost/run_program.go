@@ -8,6 +8,7 @@ import (
 
 	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/fault"
+	"github.com/fencepostmq/fencepost/internal/server"
 	"github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
@@ -44,6 +45,7 @@ func (s session) runProgram(cmd *cobra.Command, args []string) error {
 	}
 	code, err := process.Command{Args: stage.WithBrokers(args, b), Stdout: s.out, Stderr: s.err, Env: stage.Env(b, run)}.RunAttached()
 	if err != nil {
+		server.Of(b).AbandonData()
 		return s.startFailed(err)
 	}
 	used := &usedBroker{Broker: b}

@@ -88,7 +88,7 @@ func TestData(t *testing.T) {
 		if err := os.RemoveAll(path); err != nil {
 			t.Fatal(err)
 		}
-		if code := b.Wait(t); code != 2 || !strings.Contains(b.Stderr.String(), "was deleted or moved while the broker ran") {
+		if code := b.Wait(t); code != 2 || !strings.Contains(b.Stderr.String(), "was deleted, moved or cut while the broker ran") {
 			t.Errorf("got exit code %d and %q", code, b.Stderr.String())
 		}
 	})
@@ -96,6 +96,9 @@ func TestData(t *testing.T) {
 		t.Parallel()
 		path, other := t.TempDir(), startAtFixedPort(t)
 		if code, p := commandtest.Run(t, "--data", path, "--topic", "typo", "--listen", other.kafka); code != 2 {
+			t.Fatalf("got exit code %d and %q", code, p.Stderr.String())
+		}
+		if code, p := commandtest.Run(t, "--data", path, "--topic", "typo", "--", "./no-such-program"); code != 127 {
 			t.Fatalf("got exit code %d and %q", code, p.Stderr.String())
 		}
 		b := &fixedBroker{t: t, kafka: "127.0.0.1:0"}

@@ -26,6 +26,9 @@ func TestLostEnd(t *testing.T) {
 		mustStart(t, killed.with(t), "one")
 		wantRejected(t, killed.with(t, log1, killed[log1][:headSize]), "has lost its end")
 	})
+	t.Run("the advice for damage names both steps", func(t *testing.T) {
+		wantRejected(t, stopped.with(t, log1, log[:len(log)-1]+"x"), "bytes, and create the empty file ")
+	})
 	t.Run("a kill after the next start", func(t *testing.T) {
 		path := stopped.with(t)
 		add(mustStart(t, path, "one", "two"), "three")
@@ -51,7 +54,7 @@ func TestLogOfFormat1(t *testing.T) {
 }
 
 func TestFilesOfUser(t *testing.T) {
-	theirs := files{"20270105.log": strings.Repeat("started\n", 20), "20270106.log": "", "20270105.snapshot": "x", "00000001.snapshot": "x", log3: "x"}
+	theirs := files{"20270105.log": strings.Repeat("started\n", 20), "20270106.log": "", "20270105.snapshot": "x", "00000001.snapshot": "x", log3: "x", acceptLoss: "notes"}
 	path := theirs.with(t)
 	d := mustStart(t, path)
 	add(d, "one")
@@ -69,6 +72,13 @@ func TestFilesOfUser(t *testing.T) {
 			t.Errorf("%s is gone or has changed: %q", name, got)
 		}
 	}
+}
+
+func TestCopiesOfUser(t *testing.T) {
+	before, _, after, _ := stages(t)
+	wantRejected(t, after.with(t, "20270105.snapshot", after[snapshot2], "20270105.log", after[log2]), "20270105.log does not follow")
+	wantRejected(t, after.with(t, "20270105.snapshot", after[snapshot2]), "20270105.snapshot does not follow")
+	wantRejected(t, before.with(t, "20270105.log", before[log1]), "20270105.log does not follow")
 }
 
 func TestAbandon(t *testing.T) {

@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 )
 
 // This file tells our files from those of the user, which may have names like ours, such as 20270105.log.
@@ -84,14 +85,39 @@ func checkFree(name string) error {
 	return nil
 }
 
-// removeBefore removes the files that a snapshot has replaced. What it cannot remove does no harm, and the next call tries again.
+// checkSequence rejects a gap between the numbers of the files, which no kill leaves. For example, a user has copied a snapshot and its
+// log to 20270105.snapshot and 20270105.log. They would count as the newest, and the real files would be removed.
+func (d *Dir) checkSequence(snapshots, logs []int) error {
+	nameOf := func(n int) string {
+		if slices.Contains(logs, n) {
+			return d.name(n, logSuffix)
+		}
+		return d.name(n, snapshotSuffix)
+	}
+	all := slices.Sorted(slices.Values(slices.Concat(snapshots, logs)))
+	for i := 1; i < len(all); i++ {
+		if all[i] > all[i-1]+1 {
+			return fmt.Errorf("%s does not follow %s: if one of them is a copy, move it out of the folder. Otherwise files are missing: %s",
+				nameOf(all[i]), nameOf(all[i-1]), startOver)
+		}
+	}
+	return nil
+}
+
+// acceptsLoss reports whether the user has created the empty file acceptLoss.
+func (d *Dir) acceptsLoss() bool {
+	info, err := os.Lstat(filepath.Join(d.path, acceptLoss))
+	return err == nil && info.Size() == 0
+}
+
+// removeBefore removes the files that a snapshot has replaced, and leaves no gap. What it cannot remove does no harm, and the next call tries again.
 func (d *Dir) removeBefore(first int) {
 	os.Remove(filepath.Join(d.path, unfinishedSnapshot))
 	for _, suffix := range []string{snapshotSuffix, logSuffix} {
 		numbers, _ := d.numbers(suffix)
 		for _, n := range numbers {
-			if n < first {
-				os.Remove(d.name(n, suffix))
+			if n < first && os.Remove(d.name(n, suffix)) != nil {
+				return
 			}
 		}
 	}

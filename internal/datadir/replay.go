@@ -34,6 +34,9 @@ func (d *Dir) Replay(apply func(entry []byte) error) error {
 	if err != nil {
 		return cannotWrite(err)
 	}
+	if err := d.checkSequence(snapshots, logs); err != nil {
+		return err
+	}
 	d.end = logEnd{first: 1, last: 1}
 	firstLog := d.name(1, logSuffix)
 	switch {
@@ -66,12 +69,11 @@ func (d *Dir) Replay(apply func(entry []byte) error) error {
 
 // checkEnd rejects a log that is shorter than at a clean stop.
 func (d *Dir) checkEnd() error {
-	consent := filepath.Join(d.path, acceptLoss)
-	if d.end.lost == 0 || exists(consent) {
+	if d.end.lost == 0 || d.acceptsLoss() {
 		return nil
 	}
 	return fmt.Errorf("%s has lost its end: it had %d more bytes when the broker stopped, with changes that were acknowledged: %s. "+
-		"To open what is left, create the empty file %s", d.name(d.end.last, logSuffix), d.end.lost, startOver, consent)
+		"To open what is left, create the empty file %s", d.name(d.end.last, logSuffix), d.end.lost, startOver, filepath.Join(d.path, acceptLoss))
 }
 
 func missing(name string) error { return fmt.Errorf("%s is missing: %s", name, startOver) }
@@ -119,7 +121,11 @@ func (d *Dir) replayFile(name string, mayBeLast bool, apply func([]byte) error) 
 	_, isDamage := errors.AsType[damage](err)
 	switch {
 	case isDamage && mayBeLast && r.valid > 0:
-		return false, fmt.Errorf("%s is damaged at byte %d (%w): %s. To keep only the changes before the damage, cut the file to %[2]d bytes", name, r.valid, err, startOver)
+		remedy := fmt.Sprintf("cut the file to %d bytes", r.valid)
+		if r.valid < r.stopSize {
+			remedy += ", and create the empty file " + filepath.Join(d.path, acceptLoss)
+		}
+		return false, fmt.Errorf("%s is damaged at byte %d (%w): %s. To keep only the changes before the damage, %s", name, r.valid, err, startOver, remedy)
 	case isDamage:
 		return false, fmt.Errorf("%s is damaged at byte %d (%w): %s", name, r.valid, err, startOver)
 	case err != nil:
@@ -161,7 +167,9 @@ func (d *Dir) tidyLocked() error {
 			return cannotWrite(err)
 		}
 	}
-	os.Remove(filepath.Join(d.path, acceptLoss))
+	if d.acceptsLoss() {
+		os.Remove(filepath.Join(d.path, acceptLoss))
+	}
 	if d.end.isFormat1 {
 		return d.cutLocked()
 	}

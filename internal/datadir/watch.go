@@ -1,8 +1,10 @@
 package datadir
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"time"
@@ -27,7 +29,7 @@ func (d *Dir) watchLocked() {
 
 func (d *Dir) checkFilesLocked() {
 	if name := d.goneFileLocked(); name != "" {
-		d.fail(fmt.Errorf("%s was deleted or moved while the broker ran, so nothing more can be kept: stop the broker before you change its folder", name))
+		d.fail(fmt.Errorf("%s was deleted, moved or cut while the broker ran, so acknowledged changes may be lost: stop the broker before you change its folder", name))
 	}
 }
 
@@ -37,6 +39,9 @@ func (d *Dir) goneFileLocked() string {
 		if hasLostName(f) {
 			return f.Name()
 		}
+	}
+	if isCut(d.file) {
+		return d.file.Name()
 	}
 	if name := d.name(d.first, snapshotSuffix); d.first > 1 && !exists(name) {
 		return name
@@ -57,4 +62,18 @@ func hasLostName(f *os.File) bool {
 	}
 	open, err := f.Stat()
 	return err == nil && !os.SameFile(open, named)
+}
+
+// isCut reports whether a log is shorter than what was written to it, or has lost its head. A write after a cut restores only the size.
+func isCut(f *os.File) bool {
+	written, err := f.Seek(0, io.SeekCurrent)
+	if err != nil {
+		return false
+	}
+	info, err := f.Stat()
+	if err == nil && info.Size() < written {
+		return true
+	}
+	start, err := startOf(f.Name())
+	return err == nil && !bytes.HasPrefix(start, []byte(formatPrefix))
 }

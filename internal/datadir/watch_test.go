@@ -31,7 +31,7 @@ func TestFileIsGone(t *testing.T) {
 					must(t, remove(filepath.Join(path, name)))
 					select {
 					case err := <-failures:
-						if !strings.Contains(err.Error(), "was deleted or moved") {
+						if !strings.Contains(err.Error(), "was deleted, moved or cut") {
 							t.Error(err)
 						}
 					case <-time.After(time.Second):
@@ -39,6 +39,26 @@ func TestFileIsGone(t *testing.T) {
 					}
 				})
 			})
+		}
+	}
+}
+
+func TestLogIsCut(t *testing.T) {
+	for _, size := range []int64{0, int64(headSize)} {
+		path := t.TempDir()
+		d := mustStart(t, path)
+		add(d, "one")
+		var got error
+		d.mu.Lock()
+		d.fail = func(err error) { got = err }
+		d.mu.Unlock()
+		must(t, os.Truncate(filepath.Join(path, log1), size))
+		if size == 0 {
+			add(d, "two")
+		}
+		d.Close()
+		if got == nil {
+			t.Errorf("a cut to %d bytes is not noticed", size)
 		}
 	}
 }

@@ -25,6 +25,13 @@ func (s *Server) restore() error {
 	return memory.Restore(store, s.Journal.Resume)
 }
 
+// AbandonData is for a start that has failed. Its flags, such as --brokers, must not bind a new folder. Close has to follow.
+func (s *Server) AbandonData() {
+	if s.store != nil && !s.Usage.AnyRequest.Load() {
+		s.store.Abandon()
+	}
+}
+
 func (s *Server) hasRestored(t broker.Topic) bool {
 	memory, err := s.Backend.Memory("--data")
 	return err == nil && memory.HasRestored(t)
