@@ -11,7 +11,7 @@ import org.springframework.boot.test.context.SpringBootTest;
 @SpringBootTest(properties = "spring.kafka.consumer.group-id=billing-eu")
 class DeadLetterTest extends KafkaTest {
   @Test
-  @Scenario(faults = "disconnect after produce topic=orders-dlt")
+  @Scenario(faults = "disconnect after produce topic=orders-dlt", identity = "key") // the error handler reads the order again
   void invalidOrderIsMovedOnce() {
     kafka.write("orders", "o-7", "many");
     kafka.write("orders", "o-8", 100);
