@@ -36,7 +36,7 @@ func TestFormat2(t *testing.T) {
 		c.endTxn(p, false)
 		want(t, "config", c.incrementalAlterConfigs(config.Topic("aborted"), "set", "cleanup.policy=compact"), "NONE null")
 		want(t, "ExpireProducers", b.ExpireProducers("aborted"), nil) // else the producer keeps its last batch
-		for range 2 { // the second one finds the marker without a batch
+		for range 2 {                                                 // the second one finds the marker without a batch
 			want(t, "Compact", b.Compact("aborted"), nil)
 		}
 		stop()
