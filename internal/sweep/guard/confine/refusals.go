@@ -42,19 +42,19 @@ func (p *Policy) refuseLocked(run *Run, to process.Destination, isCommand bool) 
 	}
 	if i < 0 {
 		i, p.refusals = len(p.refusals), append(p.refusals, &Refusal{To: to, isOfCommand: isCommand, explained: make(chan struct{})})
-		go p.announce(p.refusals[i]) // a silent server takes seconds, and the program must not wait for that
+		go p.announce(p.refusals[i], run.serves) // a silent server takes seconds, and the program must not wait for that
 	}
 	r := p.refusals[i]
 	r.isUsual = r.isUsual || run.WithoutFaults
 	run.refusals = text.AppendNew(run.refusals, r)
 }
 
-func (p *Policy) announce(r *Refusal) {
+func (p *Policy) announce(r *Refusal, isOwn func(process.Destination) bool) {
 	defer close(r.explained)
 	if r.To.File != "" {
 		r.Text = text.Printable(readOnlyText(r.To.File))
 	} else {
-		r.Text = text.Printable("refused a connection to " + r.To.String() + ", " + p.explain(r))
+		r.Text = text.Printable("refused a connection to " + r.To.String() + ", " + p.explain(r, isOwn))
 	}
 	if r.isFatal {
 		p.stop(r)
@@ -80,7 +80,7 @@ func readOnlyText(file string) string {
 }
 
 // explain finds out what a refused server is, and returns the words that follow its address.
-func (p *Policy) explain(r *Refusal) string {
+func (p *Policy) explain(r *Refusal, isOwn func(process.Destination) bool) string {
 	if r.To.Unreadable != "" {
 		return "because " + r.To.Unreadable + "; to run such a program, add --confine=false"
 	}
@@ -94,6 +94,9 @@ func (p *Policy) explain(r *Refusal) string {
 		return dependencyText(found, hasCopies, r.isOfCommand, addFlag)
 	}
 	shown, isFree := otherserver.Probe(context.Background(), c.Address)
+	if !isFree && isOwn(r.To) { // the run has begun to listen there since the refusal, as when --setup waits for its server
+		shown, isFree = "", true
+	}
 	r.IsFree = isFree
 	if shown == otherserver.KafkaProduct || p.seemsBroker(c.Address, isFree) {
 		r.isFatal, r.IsBroker = true, true
