@@ -2,6 +2,7 @@ package kafkatest
 
 import (
 	"context"
+	"slices"
 
 	"github.com/fencepostmq/fencepost/internal/server/intercept"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -26,16 +27,20 @@ type Call struct {
 func (c *Call) Next() (kmsg.Response, error) { return c.next() }
 
 // Intercept passes each later request of a client through f, until remove is called. The function that was added first is outermost.
+// With apis, such as kmsg.Produce, f gets only their requests, and costs the others nothing.
 //
 // f returns the response of [Call.Next], a changed one, or its own without calling Next. The broker sets its version, and adds the
-// ids of topics that have only names. An error closes the connection. With nil and nil the client gets no response, as with the fault
-// action drop. With acks=0 it never gets one. The verdict compares what the client got with what the broker did.
+// ids of topics that have only names, also of those that it does not have. An error closes the connection. With nil and nil the client
+// gets no response, as with the fault action drop. With acks=0 it never gets one.
+// The verdict compares what the client got with what the broker did.
 //
 // f is called concurrently for different connections. It may block, and then only its connection waits. ctx ends when the client or
 // the broker closes the connection, or the request is done. A panic or t.FailNow in f closes the connection. A panic or a response of the
 // wrong type fails the test of RunT, and Close returns it.
-func (b *Broker) Intercept(f func(ctx context.Context, call *Call) (kmsg.Response, error)) (remove func()) {
+func (b *Broker) Intercept(f func(ctx context.Context, call *Call) (kmsg.Response, error), apis ...kmsg.Key) (remove func()) {
+	apis = slices.Clone(apis)
+	wants := func(api int16) bool { return len(apis) == 0 || slices.Contains(apis, kmsg.Key(api)) }
 	return b.server.Intercept.Add(func(ctx context.Context, c intercept.Call) (kmsg.Response, error) {
 		return f(ctx, &Call{Request: c.Request, Node: c.Node, Client: c.Client, next: c.Next})
-	})
+	}, wants)
 }

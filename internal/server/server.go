@@ -101,7 +101,7 @@ func New(c *Config) (_ *Server, err error) {
 	s.Backend.Attach(s.Journal, s.Wire, s.Faults)
 	if mayPipeline := s.Wire.MayPipeline; mayPipeline != nil {
 		s.Wire.MayPipeline = func(api int16, node int32, client string) bool {
-			return !s.Intercept.IsUsed() && mayPipeline(api, node, client)
+			return !s.Intercept.IsUsed(api) && mayPipeline(api, node, client)
 		}
 	}
 	s.Host.Attach(s.Backend, s.Wire, s.Journal)

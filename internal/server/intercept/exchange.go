@@ -23,11 +23,12 @@ const cause = "Intercept"
 const abandonAfter = 500 * time.Millisecond
 
 var (
-	errNextUsed   = errors.New("a function of Intercept can call Next only once, and only before it returns")
-	errClosing    = errors.New("the broker closes the connection")
-	errDropped    = errors.New("the response is dropped")
-	errNoReturn   = errors.New("a function of Intercept has ended without a return, as with t.FailNow")
-	closingResult = result{reply: wire.Reply{Action: wire.Disconnect, Reason: wire.ReasonShutdown}, err: errClosing}
+	errNextUsed       = errors.New("a function of Intercept can call Next only once, and only before it returns")
+	errClosing        = errors.New("the broker closes the connection")
+	errDropped        = errors.New("the response is dropped")
+	errNoReturn       = errors.New("a function of Intercept has ended without a return, as with t.FailNow")
+	errChangedProduce = errors.New("a function has changed a Produce request and passed it on: the broker stores only what a client has sent")
+	closingResult     = result{reply: wire.Reply{Action: wire.Disconnect, Reason: wire.ReasonShutdown}, err: errClosing}
 )
 
 // An exchange is one request on its way through the functions.
@@ -47,7 +48,7 @@ type result struct {
 	err      error         // why the client gets no response; nil with acks=0
 }
 
-func (h *Handler) intercept(ctx context.Context, req *wire.Request, funcs []*Func) wire.Reply {
+func (h *Handler) intercept(ctx context.Context, req *wire.Request, funcs []Func) wire.Reply {
 	x := &exchange{Handler: h, req: req, conn: ctx}
 	x.funcs, x.endFuncs = context.WithCancel(ctx)
 	defer x.endFuncs()
@@ -59,14 +60,14 @@ func (h *Handler) intercept(ctx context.Context, req *wire.Request, funcs []*Fun
 }
 
 // pass calls the first function, whose Next leads to the others and then to the next handler.
-func (x *exchange) pass(funcs []*Func) result {
+func (x *exchange) pass(funcs []Func) result {
 	if x.conn.Err() != nil {
 		return closingResult
 	}
 	if len(funcs) == 0 {
 		return x.resultOf(x.next.Handle(x.conn, x.req))
 	}
-	r := x.start(*funcs[0])
+	r := x.start(funcs[0])
 	var inner result
 	before := x.await(r.paused)
 	callsNext := !r.nextUsed.CompareAndSwap(false, true)
@@ -95,11 +96,12 @@ func (x *exchange) await(done context.Context) time.Duration {
 
 // A run is one call of a function.
 type run struct {
-	paused   context.Context // ends when the function calls Next or ends, or is abandoned
-	ended    context.Context // ends when the function ends, or is abandoned
-	nextUsed atomic.Bool     // Next was called, or it is too late for that
-	next     chan outcome    // what Next returns
-	returned chan outcome    // what the function has returned
+	paused   context.Context   // ends when the function calls Next or ends, or is abandoned
+	ended    context.Context   // ends when the function ends, or is abandoned
+	nextUsed atomic.Bool       // Next was called, or it is too late for that
+	changed  chan kmsg.Request // what Next passes on; nil for the client's request
+	next     chan outcome      // what Next returns
+	returned chan outcome      // what the function has returned
 }
 
 // An outcome is what a function or its Next returns.
@@ -112,17 +114,19 @@ type outcome struct {
 func (x *exchange) start(f Func) *run {
 	ended, end := context.WithCancel(x.abandoned)
 	paused, pause := context.WithCancel(ended)
-	r := &run{paused: paused, ended: ended, next: make(chan outcome, 1), returned: make(chan outcome, 1)}
-	call := Call{Request: clone(x.req.Body), Node: int(x.req.Node()), Client: x.req.Client}
-	fillNames(call.Request, x.topicName)
-	call.Next = func() (kmsg.Response, error) {
+	r := &run{paused: paused, ended: ended, changed: make(chan kmsg.Request, 1), next: make(chan outcome, 1), returned: make(chan outcome, 1)}
+	next := func(changed kmsg.Request) (kmsg.Response, error) {
 		if !r.nextUsed.CompareAndSwap(false, true) {
 			return nil, errNextUsed
 		}
+		r.changed <- changed
 		pause()
 		got := <-r.next
 		return got.response, got.err
 	}
+	call := Call{Request: x.copyOfRequest(), Node: int(x.req.Node()), Client: x.req.Client}
+	call.Next = func() (kmsg.Response, error) { return next(nil) }
+	call.NextAsChanged = func() (kmsg.Response, error) { return next(Clone(call.Request)) }
 	api := kmsg.NameForKey(call.Request.Key())
 	go func() {
 		got := outcome{err: errNoReturn}
@@ -139,12 +143,33 @@ func (x *exchange) start(f Func) *run {
 }
 
 // serveNext passes the request on for a function that waits in Next.
-func (x *exchange) serveNext(r *run, funcs []*Func) result {
+func (x *exchange) serveNext(r *run, funcs []Func) result {
 	got := outcome{err: errClosing}
 	defer func() { r.next <- got }() // also if the broker panics
-	inner := x.pass(funcs)
-	got = outcome{clone(inner.response), inner.err}
+	inner := x.passChanged(<-r.changed, funcs)
+	got = outcome{Clone(inner.response), inner.err}
 	return inner
+}
+
+// copyOfRequest returns the request as a function gets it.
+func (x *exchange) copyOfRequest() kmsg.Request {
+	body := Clone(x.req.Body)
+	fillNames(body, x.nameOf)
+	return body
+}
+
+// passChanged is pass for another body of the request, unless body is nil.
+func (x *exchange) passChanged(body kmsg.Request, funcs []Func) result {
+	if body == nil || reflect.DeepEqual(body, x.copyOfRequest()) {
+		return x.pass(funcs)
+	}
+	if body.Key() == kmsg.Produce.Int16() {
+		return result{}.withoutResponse(wire.Disconnect, wire.ReasonFault, x.fail(errChangedProduce))
+	}
+	body.SetVersion(x.req.Body.GetVersion())
+	inner, req := *x, *x.req
+	inner.req, req.Body = &req, body
+	return inner.pass(funcs)
 }
 
 // resultOf returns the result for a reply of the next handler.
@@ -152,8 +177,8 @@ func (x *exchange) resultOf(reply wire.Reply) result {
 	r := result{reply: reply}
 	switch {
 	case reply.Response != nil:
-		r.response = clone(reply.Response)
-		fillNames(r.response, x.topicName)
+		r.response = Clone(reply.Response)
+		fillNames(r.response, x.nameOf)
 		if fetch, ok := r.response.(*kmsg.FetchResponse); ok {
 			x.req.Conn.AppendAttached(fetch, reply.Response.(*kmsg.FetchResponse))
 		}

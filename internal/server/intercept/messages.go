@@ -2,6 +2,7 @@ package intercept
 
 import (
 	"bytes"
+	"crypto/sha256"
 	"fmt"
 	"reflect"
 
@@ -12,8 +13,8 @@ import (
 
 // This file works on kmsg's types by reflection, so it also knows the APIs and fields that kmsg adds later.
 
-// clone returns a copy of a request or a response that shares no memory with it. Encoding it would lose the names of the topics.
-func clone[T any](message T) T {
+// Clone returns a copy of a request or a response that shares no memory with it. Encoding it would lose the names of the topics.
+func Clone[T any](message T) T {
 	unshare(reflect.ValueOf(&message).Elem())
 	return message
 }
@@ -60,7 +61,7 @@ func unshare(v reflect.Value) {
 }
 
 // eachTopic visits the structs in v that have the fields Topic and TopicID. The name is a string or a *string.
-func eachTopic(v reflect.Value, visit func(name reflect.Value, id *[16]byte)) {
+func eachTopic(v reflect.Value, visit func(entry, name reflect.Value, id *[16]byte)) {
 	switch v.Kind() {
 	case reflect.Pointer:
 		eachTopic(v.Elem(), visit)
@@ -70,7 +71,7 @@ func eachTopic(v reflect.Value, visit func(name reflect.Value, id *[16]byte)) {
 		}
 	case reflect.Struct:
 		if name, id := v.FieldByName("Topic"), v.FieldByName("TopicID"); name.IsValid() && id.IsValid() {
-			visit(name, id.Addr().Interface().(*[16]byte))
+			visit(v, name, id.Addr().Interface().(*[16]byte))
 			return
 		}
 		for i := range v.NumField() {
@@ -89,7 +90,7 @@ func textOf(name reflect.Value) string {
 
 // fillNames names the known topics that a request or a response has only by id.
 func fillNames(message any, topicName func([16]byte) string) {
-	eachTopic(reflect.ValueOf(message), func(name reflect.Value, id *[16]byte) {
+	eachTopic(reflect.ValueOf(message), func(_, name reflect.Value, id *[16]byte) {
 		if textOf(name) != "" || *id == [16]byte{} {
 			return
 		}
@@ -107,12 +108,12 @@ func fillNames(message any, topicName func([16]byte) string) {
 func (x *exchange) fillIDs(response kmsg.Response) {
 	// The ids of the request come first, because the client knows only those if a topic was created again.
 	ids := map[string][16]byte{}
-	eachTopic(reflect.ValueOf(x.req.Body), func(name reflect.Value, id *[16]byte) {
+	eachTopic(reflect.ValueOf(x.req.Body), func(_, name reflect.Value, id *[16]byte) {
 		if *id != [16]byte{} {
 			ids[textOf(name)] = *id
 		}
 	})
-	eachTopic(reflect.ValueOf(response), func(name reflect.Value, id *[16]byte) {
+	eachTopic(reflect.ValueOf(response), func(entry, name reflect.Value, id *[16]byte) {
 		topic := textOf(name)
 		if topic == "" || *id != [16]byte{} {
 			return
@@ -121,7 +122,32 @@ func (x *exchange) fillIDs(response kmsg.Response) {
 			ids[topic] = x.askForID(topic)
 		}
 		*id = ids[topic]
+		if *id == [16]byte{} && !hasError(entry) { // Kafka has no id for a topic that it reports as unknown
+			*id = x.inventID(topic)
+		}
 	})
+}
+
+// hasError reports whether an entry of a response has an error code.
+func hasError(entry reflect.Value) bool {
+	code := entry.FieldByName("ErrorCode")
+	return code.IsValid() && !code.IsZero()
+}
+
+// inventID returns an id for a topic that the broker does not have. It depends only on the name.
+func (h *Handler) inventID(topic string) [16]byte {
+	hash := sha256.Sum256([]byte(topic))
+	id := [16]byte(hash[:])
+	h.invented.Store(id, topic)
+	return id
+}
+
+// nameOf returns the name of a topic of the broker or of a function, or "".
+func (h *Handler) nameOf(id [16]byte) string {
+	if name, ok := h.invented.Load(id); ok {
+		return name.(string)
+	}
+	return h.topicName(id)
 }
 
 // askForID returns the id of a topic, or zero if there is no such topic.
@@ -145,7 +171,7 @@ func (x *exchange) asSent(response kmsg.Response) (kmsg.Response, error) {
 	if versions, ok := response.(*kmsg.ApiVersionsResponse); ok && versions.ErrorCode == kerr.UnsupportedVersion.Code {
 		sent.SetVersion(0) // as KIP-511 demands
 	}
-	response = clone(response)
+	response = Clone(response)
 	response.SetVersion(sent.GetVersion())
 	if response.IsFlexible() { // no earlier version has ids
 		x.fillIDs(response)
@@ -153,6 +179,6 @@ func (x *exchange) asSent(response kmsg.Response) (kmsg.Response, error) {
 	if err := sent.ReadFrom(response.AppendTo(nil)); err != nil {
 		return nil, fmt.Errorf("a function of Intercept returned a %T that cannot be sent in version %d: %w", response, sent.GetVersion(), err)
 	}
-	fillNames(sent, x.topicName)
+	fillNames(sent, x.nameOf)
 	return sent, nil
 }

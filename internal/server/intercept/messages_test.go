@@ -60,13 +60,13 @@ func eachMessage(test func(filled func() any)) {
 func TestClone(t *testing.T) {
 	eachMessage(func(filled func() any) {
 		original := filled()
-		copied := clone(original)
+		copied := Clone(original)
 		fill(reflect.ValueOf(original), 'b')
 		if !reflect.DeepEqual(copied, filled()) {
 			t.Errorf("the copy of a %T differs, or has changed with the original", original)
 		}
 	})
-	all, none := clone(&kmsg.MetadataRequest{}), clone(&kmsg.MetadataRequest{Topics: []kmsg.MetadataRequestTopic{}})
+	all, none := Clone(&kmsg.MetadataRequest{}), Clone(&kmsg.MetadataRequest{Topics: []kmsg.MetadataRequestTopic{}})
 	if all.Topics != nil || none.Topics == nil {
 		t.Errorf("got the topics %#v and %#v, want nil and empty", all.Topics, none.Topics)
 	}
@@ -76,7 +76,7 @@ func TestFillNames(t *testing.T) {
 	topics := 0
 	eachMessage(func(filled func() any) {
 		message := filled()
-		eachTopic(reflect.ValueOf(message), func(name reflect.Value, _ *[16]byte) { name.SetZero(); topics++ })
+		eachTopic(reflect.ValueOf(message), func(_, name reflect.Value, _ *[16]byte) { name.SetZero(); topics++ })
 		fillNames(message, func(id [16]byte) string { return string(id[:1]) })
 		if !reflect.DeepEqual(message, filled()) {
 			t.Errorf("a %T has not got its names back", message)
