@@ -2,6 +2,7 @@ package fencepost
 
 import (
 	"crypto/tls"
+	"net"
 	"slices"
 	"time"
 
@@ -110,6 +111,9 @@ func Brokers(n int) Option { return kafkatest.Brokers(n) }
 // CountWorkload is [kafkatest.CountWorkload].
 func CountWorkload() Option { return kafkatest.CountWorkload() }
 
+// DataDir is [kafkatest.DataDir].
+func DataDir(path string) Option { return kafkatest.DataDir(path) }
+
 // Expect is [kafkatest.Expect].
 func Expect(guarantee string) Option { return kafkatest.Expect(guarantee) }
 
@@ -139,6 +143,11 @@ func KafkaVersion(version string) Option { return kafkatest.KafkaVersion(version
 
 // Listen is [kafkatest.Listen].
 func Listen(address string) Option { return kafkatest.Listen(address) }
+
+// Listener is [kafkatest.Listener].
+func Listener(listen func(network, address string) (net.Listener, error), ports ...int) Option {
+	return kafkatest.Listener(listen, ports...)
+}
 
 // Log is [kafkatest.Log].
 func Log(log *zap.Logger) Option { return kafkatest.Log(log) }

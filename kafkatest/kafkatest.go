@@ -16,6 +16,7 @@
 package kafkatest
 
 import (
+	"errors"
 	"sync/atomic"
 
 	"github.com/fencepostmq/fencepost/internal/server"
@@ -64,8 +65,9 @@ type ListenError = listener.ListenError
 func (b *Broker) Seed() uint64 { return b.server.Config.Seed }
 
 // Close stops the broker within a second. Requests that are running get a response. Close may
-// be called more than once. It returns an error only if a function of Intercept has panicked or returned an invalid response.
+// be called more than once. It returns an error only if a function of Intercept has panicked or returned an invalid response,
+// or if the folder of DataDir has failed.
 func (b *Broker) Close() error {
 	b.server.Close()
-	return b.server.Intercept.Err()
+	return errors.Join(b.server.Intercept.Err(), b.server.DataFailure())
 }

@@ -1,6 +1,7 @@
 package kafkatest
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"math"
@@ -13,6 +14,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/broker"
 	"github.com/fencepostmq/fencepost/internal/producer"
 	"github.com/fencepostmq/fencepost/internal/server"
+	"github.com/fencepostmq/fencepost/internal/server/listener"
 	"github.com/fencepostmq/fencepost/internal/text"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/fencepostmq/fencepost/internal/wire"
@@ -69,6 +71,20 @@ func Listen(address string) Option {
 			}
 		}
 		c.Listen = append(c.Listen, l)
+		return nil
+	}
+}
+
+// Listener is like Listen, but opens the port of each broker with listen in place of net.Listen, such as on a network in memory.
+// listen gets "tcp" and "127.0.0.1:PORT", with one of the ports for each broker, or 0 without ports. Clients are given the address of its
+// result, HOST:PORT, whose host has to be the same for all brokers. When a broker starts again, listen gets that address.
+func Listener(listen func(network, address string) (net.Listener, error), ports ...int) Option {
+	return func(c *server.Config) error {
+		if listen == nil {
+			return errors.New("invalid function for Listener: it is nil")
+		}
+		custom := &listener.Custom{Listen: listen, Ports: slices.Clone(ports)}
+		c.Listen = append(c.Listen, server.ListenAddress{Address: custom.Address(0), Custom: custom})
 		return nil
 	}
 }

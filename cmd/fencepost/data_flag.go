@@ -26,7 +26,7 @@ func dataIn(path string, stderr io.Writer) fencepost.Option {
 		if path == "" { // such as a variable that is not set
 			return errors.New("--data needs the name of a folder")
 		}
-		c.OpenStore = func() (broker.Store, error) { return datadir.Open(path, fail) }
+		c.OpenStore = func(*server.Server) (broker.Store, error) { return datadir.Open(path, fail) }
 		return nil
 	}
 }

@@ -29,7 +29,7 @@ func (d *Dir) watchLocked() {
 
 func (d *Dir) checkFilesLocked() {
 	if name := d.goneFileLocked(); name != "" {
-		d.fail(fmt.Errorf("%s was deleted, moved or cut while the broker ran, so acknowledged changes may be lost: stop the broker before you change its folder", name))
+		d.failLocked(fmt.Errorf("%s was deleted, moved or cut while the broker ran, so acknowledged changes may be lost: stop the broker before you change its folder", name))
 	}
 }
 

@@ -55,6 +55,8 @@ type Server struct {
 	stops   []func(context.Context) // of the services
 	store   broker.Store            // or nil
 	closing sync.Once
+
+	dataFailure atomic.Pointer[DataError] // see FailData
 }
 
 // New builds the chain of handlers, from its end to its beginning.

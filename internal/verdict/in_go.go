@@ -15,6 +15,7 @@ var optionsOfFlags = []spelling{
 	{flagPattern(`records (\S+)=N`), `ExpectRecords("$2", N)`},
 	{flagPattern("records"), "ExpectRecords"},
 	{flagPattern("ordered"), "Ordered"},
+	{flagPattern("data"), "DataDir"},
 	{flagPattern("brokers"), "Brokers"},
 	{flagPattern("listen ADDR=ADVERTISED"), `Listen("ADDR=ADVERTISED")`},
 	{flagPattern(`topic (\S+), or in a running broker with fencepost topics create \S+`), `Topic("$2", 1)`},

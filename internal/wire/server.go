@@ -282,7 +282,7 @@ func hostAndPort(a net.Addr) (string, int32) {
 // responses, and closes all connections. When ctx ends, it closes the connections without
 // waiting, and soon returns even if a handler still runs. It may be called more than once.
 func (s *Server) Shutdown(ctx context.Context) {
-	s.beginShutdown()
+	s.RejectConnections()
 	done := make(chan struct{})
 	go func() { s.work.Wait(); close(done) }()
 	select {
@@ -306,7 +306,8 @@ func (s *Server) Shutdown(ctx context.Context) {
 	}
 }
 
-func (s *Server) beginShutdown() {
+// RejectConnections is the first step of Shutdown, and does not wait. No broker can start again after it.
+func (s *Server) RejectConnections() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.closed = true

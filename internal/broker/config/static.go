@@ -19,8 +19,8 @@ import (
 //go:embed kafka_names.txt
 var kafkaNames string
 
-// otherNames are those of Kafka's authorizer, of its storage tool, and of Kafka 2, which set-ups of containers often have.
-const otherNames = "super.users allow.everyone.if.no.acl.found cluster.id advertised.host.name advertised.port host.name port"
+// otherNames are those of Kafka's authorizer, and of Kafka 2, which set-ups of containers often have.
+const otherNames = "super.users allow.everyone.if.no.acl.found advertised.host.name advertised.port host.name port"
 
 // openName matches the configs of one listener, and those of Confluent's broker.
 var openName = texts.Regexp(`^(listener\.name|confluent)\.`)
@@ -31,8 +31,9 @@ var leadingName = texts.Regexp(`^[\w.-]*`)
 // maxSetting is the length of the longest NAME=VALUE in bytes.
 const maxSetting = 32 << 10
 
-// connectionDefinitions are the configs of the server around the broker, which the broker does not describe.
+// connectionDefinitions are the configs of the server around the broker, and of Kafka's storage tool. The broker does not describe them.
 var connectionDefinitions = newTable("broker", []definition{
+	{name: "cluster.id", kind: text},
 	{name: "connections.max.idle.ms", kind: long},
 	{name: "connections.max.reauth.ms", kind: long, check: atLeast(0)},
 	{name: "max.connections", kind: integer, check: atLeast(1)},

@@ -55,6 +55,7 @@ type Address struct {
 	Address    string
 	Advertised wire.AdvertisedAddr // with Users if clients have to authenticate
 	TLS        bool
+	Custom     *Custom // nil for the ports of the system
 }
 
 // Listen opens the ports. Serve then accepts connections.
@@ -65,7 +66,11 @@ func (h *Host) Listen(addresses []Address) error {
 			at.Advertised.TLS = h.tls.server
 		}
 		at.Advertised.Ports = h.backend.PortOrder()
-		ports, err := listenPorts(at, h.backend.Nodes())
+		listen := listenPorts
+		if at.Custom != nil {
+			listen = listenCustom
+		}
+		ports, err := listen(at, h.backend.Nodes())
 		if err != nil {
 			return err
 		}
@@ -161,7 +166,9 @@ func (h *Host) Dial(address string, users *sasl.Users) (net.Conn, error) {
 // AwaitAccepted waits until all ports have accepted the connections that clients have opened.
 func (h *Host) AwaitAccepted(ctx context.Context) {
 	for _, p := range h.servedPorts() {
-		waitForAccept(ctx, p)
+		if p.custom == nil { // on the network of the system, the address of any other port may belong to another program
+			waitForAccept(ctx, p)
+		}
 	}
 }
 
@@ -188,8 +195,6 @@ func (h *Host) Close() {
 	}
 	h.closed = true
 	clear(h.outages)
-	for _, p := range h.allPorts() {
-		p.close()
-	}
+	closeAll(h.allPorts())
 	h.tls.close()
 }

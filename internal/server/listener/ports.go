@@ -17,6 +17,7 @@ type port struct {
 	advertised wire.AdvertisedAddr
 	listener   net.Listener   // nil while the broker is down
 	held       *wire.HeldPort // nil while the broker is up, or if the port could not be held
+	custom     *Custom        // nil for a port of the system
 }
 
 // freePortAttempts is how often to look for several free ports in a row.
@@ -46,9 +47,7 @@ func listenFrom(host, first string, advertised wire.AdvertisedAddr, ids []int32)
 		}
 		l, err := net.Listen("tcp", address)
 		if err != nil {
-			for _, p := range all {
-				p.close()
-			}
+			closeAll(all)
 			return nil, &ListenError{Address: address, Err: err}
 		}
 		all = append(all, &port{Addr: l.Addr(), advertised: advertised.AddressOf(id), listener: l})
@@ -103,12 +102,19 @@ func (p *port) serve(s *wire.Server, log *zap.Logger) {
 func (p *port) hold() (err error) {
 	p.listener.Close() // the server does not know it yet if the broker has just started
 	p.listener = nil
+	if p.custom != nil {
+		return nil
+	}
 	p.held, err = wire.HoldPort(p.Addr.(*net.TCPAddr))
 	return err
 }
 
 // reopen listens again.
 func (p *port) reopen() (err error) {
+	if p.custom != nil {
+		p.listener, err = p.custom.open(p.Addr.String())
+		return err
+	}
 	if p.held == nil {
 		p.listener, err = net.Listen("tcp", p.Addr.String())
 		return err
@@ -116,6 +122,12 @@ func (p *port) reopen() (err error) {
 	p.listener, err = p.held.Listen()
 	p.held = nil
 	return err
+}
+
+func closeAll(ports []*port) {
+	for _, p := range ports {
+		p.close()
+	}
 }
 
 func (p *port) close() {
@@ -133,7 +145,7 @@ func (h *Host) Advertise(host string, number int32) error {
 	defer h.lifecycle.Unlock()
 	first := (*h.ports.Load())[0] // there is one, because Advertise is not for clients in memory
 	at := first[0].advertised
-	at.Host, at.Port = host, number
+	at.Host, at.Port, at.Ports = host, number, h.backend.PortOrder()
 	for _, p := range first {
 		p.advertised = at.AddressOf(p.advertised.Node)
 		if p.listener != nil {
