@@ -22,6 +22,14 @@ func RunT(t TB, options ...Option) *Broker {
 	return kafkatest.RunT(t, inThisPackage(options)...)
 }
 
+// RunSuite is [kafkatest.RunSuite].
+func RunSuite(m interface{ Run() int }, options ...Option) int {
+	return kafkatest.RunSuite(m, options...)
+}
+
+// LeaveSuite is [kafkatest.LeaveSuite].
+func LeaveSuite(t TB) { kafkatest.LeaveSuite(t) }
+
 // inThisPackage lets messages name options by the package that the user has imported.
 func inThisPackage(options []Option) []Option {
 	return append(slices.Clip(options), func(c *server.Config) error { c.Package = "fencepost"; return nil })

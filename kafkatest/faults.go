@@ -77,5 +77,5 @@ func (b *Broker) WaitFired(ctx context.Context, rule string, n int) error {
 // Release returns an error if nothing waits or lags.
 func (b *Broker) Release(rule string) error { return b.server.Faults.Release(rule) }
 
-// Unfired returns the fault rules that never fired, without those with the action observe.
+// Unfired returns the fault rules that never fired, without those of RunSuite and those with the action observe.
 func (b *Broker) Unfired() []FaultStatus { return b.server.Faults.Unfired() }

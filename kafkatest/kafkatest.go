@@ -9,7 +9,7 @@
 //	... produce to b.Addr() with any client ...
 //	b.CheckExactlyOnce(t, "orders")
 //
-// [github.com/fencepostmq/fencepost/virtual.Sweep] tries every fault on a producer.
+// [RunSuite] gives a rule to all tests of a package, and [github.com/fencepostmq/fencepost/virtual.Sweep] tries every fault on a producer.
 //
 // The options that need large libraries are in the package [github.com/fencepostmq/fencepost]: HTTP, Registry, Schema, Scenario and Upstream.
 // Run takes those, too. The command "fencepost docs go-test" prints the manual.
@@ -28,6 +28,7 @@ import (
 type Broker struct {
 	access
 	server *server.Server
+	member *member
 
 	askedForVerdict atomic.Bool // then the test judges the records itself
 }
@@ -38,7 +39,7 @@ type access = server.Access
 // Run starts a broker. Unless there is a Listen option, it listens on a free port of
 // 127.0.0.1; see Broker.Addr. Close stops it.
 func Run(options ...Option) (*Broker, error) {
-	c, err := server.NewConfig(options)
+	m, c, err := newMember(options)
 	if err != nil {
 		return nil, err
 	}
@@ -46,9 +47,13 @@ func Run(options ...Option) (*Broker, error) {
 	if err != nil {
 		return nil, err
 	}
-	b := &Broker{access: server.NewAccess(s), server: s}
+	b := &Broker{access: server.NewAccess(s), server: s, member: m}
 	if err := s.Start(b); err != nil {
 		s.Close()
+		return nil, err
+	}
+	if err := m.begin(s); err != nil {
+		b.Close()
 		return nil, err
 	}
 	return b, nil
@@ -64,10 +69,11 @@ type ListenError = listener.ListenError
 // Seed returns the seed of all random choices. Use it to repeat a run.
 func (b *Broker) Seed() uint64 { return b.server.Config.Seed }
 
-// Close stops the broker within a second. Requests that are running get a response. Close may
+// Close stops the broker within a second, after RunSuite has judged it. Requests that are running get a response. Close may
 // be called more than once. It returns an error only if a function of Intercept has panicked or returned an invalid response,
 // or if the folder of DataDir has failed.
 func (b *Broker) Close() error {
+	b.member.beforeClose()
 	b.server.Close()
 	return errors.Join(b.server.Intercept.Err(), b.server.DataFailure())
 }

@@ -3,7 +3,6 @@ package kafkatest
 import (
 	"context"
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/fencepostmq/fencepost/internal/text"
@@ -29,6 +28,7 @@ func RunT(t TB, options ...Option) *Broker {
 	if err != nil {
 		t.Fatalf("fencepost: %s", verdict.SentenceInGo(err.Error(), "kafkatest"))
 	}
+	b.member.hasT = true
 	if warning := b.server.Config.Warning(); warning != "" {
 		t.Logf("fencepost: %s", verdict.SentenceInGo(warning, b.server.Config.Package))
 	}
@@ -45,6 +45,7 @@ func RunT(t TB, options ...Option) *Broker {
 			t.Errorf("%s", s.Report())
 		}
 		b.checkUnnoticed(t)
+		b.reportForSuite(t)
 		if t.Failed() {
 			for _, note := range b.server.MissingTopics() {
 				t.Logf("%s", note)
@@ -59,8 +60,7 @@ func RunT(t TB, options ...Option) *Broker {
 // Other findings do not count, because such a test may expect the error that its client gets.
 func (b *Broker) checkUnnoticed(t TB) {
 	t.Helper()
-	hasFired := slices.ContainsFunc(b.Faults(), func(f FaultStatus) bool { return f.Fired > 0 && !f.Rule.IsObserver() })
-	if !hasFired || b.askedForVerdict.Load() {
+	if !b.server.Faults.HasOwnFaultFired() || b.askedForVerdict.Load() {
 		return
 	}
 	v, err := b.Verdict(context.Background())
@@ -70,6 +70,19 @@ func (b *Broker) checkUnnoticed(t TB) {
 	for _, topic := range verdict.InGo(v, b.server.Config.Package).Topics {
 		if verdict.HasUnnoticedDamage(topic) {
 			t.Errorf("%sno client notices this; a test that means it calls Broker.Verdict", topic)
+		}
+	}
+}
+
+// reportForSuite fails a test for the damage that the rules of RunSuite have caused.
+func (b *Broker) reportForSuite(t TB) {
+	t.Helper()
+	_, judgements := b.member.takeJudgements()
+	for _, j := range judgements {
+		if j.result == verdict.ResultPassed {
+			t.Logf("fencepost: %s", j)
+		} else {
+			t.Errorf("fencepost: %s", j)
 		}
 	}
 }

@@ -157,6 +157,7 @@ func (b *Broker) WatchFaultsAndRejections(ctx context.Context) <-chan Event {
 // Reset deletes all events and sets the counters of the fault rules to 0. Topics, records
 // and rules stay.
 func (b *Broker) Reset() {
+	b.member.beforeReset()
 	b.server.Faults.Reset()
 	b.server.Counter.Reset()
 	if b.server.Tracer != nil {

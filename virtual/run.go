@@ -98,7 +98,7 @@ func (r run) record() (*result, error) {
 }
 
 func (r run) brokerOptions() []kafkatest.Option {
-	options := []kafkatest.Option{kafkatest.CountWorkload(), func(c *server.Config) error { c.Protected = r.cluster; return nil }}
+	options := []kafkatest.Option{kafkatest.CountWorkload(), func(c *server.Config) error { c.Protected, c.InSweep = r.cluster, true; return nil }}
 	if !r.realTime {
 		options = append(options, kafkatest.InMemory())
 	}

@@ -217,6 +217,11 @@ func (in *Injector) targetsLocked(rules []*activeRule, req *wire.Request, result
 	return in.targets
 }
 
+// KeepsFromBroker reports whether the broker does not handle what a rule fires on.
+func KeepsFromBroker(r Rule) bool {
+	return r.Phase == Before && slices.Contains([]Action{Drop, Disconnect, Error, Outage, Crash, Kill}, r.Action)
+}
+
 // changesResponse reports whether the rule needs a response to change.
 func (r *Rule) changesResponse() bool { return r.Action == Error && r.Phase == After }
 

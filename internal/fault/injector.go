@@ -69,6 +69,7 @@ type Injector struct {
 	observers atomic.Pointer[ruleIndex]
 
 	unacknowledged unacknowledged // has its own lock
+	sharedTally    Tally          // see SharedStatus
 
 	// mu guards the fields below. It is never held during a delay or while the next handler
 	// runs.
@@ -107,7 +108,9 @@ func New(seed uint64, next wire.Handler) *Injector {
 // Add adds a rule after the others and returns it in canonical form. The error is a
 // *SyntaxError for a rule that [Parse] does not accept, ErrNameTaken, ErrFull, ErrNoProgram, or for the action move that of
 // Cluster.CheckMove.
-func (in *Injector) Add(r Rule) (Rule, error) {
+func (in *Injector) Add(r Rule) (Rule, error) { return in.add(r, false) }
+
+func (in *Injector) add(r Rule, shared bool) (Rule, error) {
 	r, err := Parse(r.String())
 	if err != nil {
 		return Rule{}, err
@@ -129,6 +132,12 @@ func (in *Injector) Add(r Rule) (Rule, error) {
 	}
 	in.mu.Lock()
 	defer in.mu.Unlock()
+	if shared && in.isReplacedLocked(r) {
+		return r, nil
+	}
+	if !shared {
+		in.removeReplacedLocked(r)
+	}
 	if len(in.rules) == MaxRules {
 		return Rule{}, ErrFull
 	}
@@ -136,6 +145,7 @@ func (in *Injector) Add(r Rule) (Rule, error) {
 		return Rule{}, fmt.Errorf("fault %q: %w by %q", r, ErrNameTaken, in.rules[i].text)
 	}
 	added := newActiveRule(r, in.seed, in.requestCounts())
+	added.shared = shared
 	in.rules = append(in.rules, added)
 	in.extendIndexLocked(in.rulesByAPI.Load(), in.observers.Load(), added)
 	return r, nil
@@ -150,10 +160,20 @@ func (in *Injector) Remove(nameOrRule string) error {
 	if err != nil {
 		return err
 	}
-	a.release()
-	in.rules = slices.DeleteFunc(in.rules, func(other *activeRule) bool { return other == a })
-	in.updateIndexLocked()
+	in.removeLocked(func(other *activeRule) bool { return other == a })
 	return nil
+}
+
+// removeLocked removes some rules. Requests that they hold go on.
+func (in *Injector) removeLocked(isRemoved func(*activeRule) bool) {
+	in.tallySharedLocked()
+	for _, a := range in.rules {
+		if isRemoved(a) {
+			a.release()
+		}
+	}
+	in.rules = slices.DeleteFunc(in.rules, isRemoved)
+	in.updateIndexLocked()
 }
 
 // findLocked returns a rule by its name or its text; of equal rules, the first.
@@ -192,11 +212,7 @@ func (in *Injector) Release(nameOrRule string) error {
 func (in *Injector) Clear() {
 	in.mu.Lock()
 	defer in.mu.Unlock()
-	for _, a := range in.rules {
-		a.release()
-	}
-	in.rules = nil
-	in.updateIndexLocked()
+	in.removeLocked(func(*activeRule) bool { return true })
 }
 
 // Reset resets the counters and random numbers of all rules. They keep the requests that they hold. A lag ends, and can begin again.
@@ -204,10 +220,11 @@ func (in *Injector) Reset() {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	in.unacknowledged.reset()
+	in.tallySharedLocked()
 	requests := in.requestCounts()
 	for i, a := range in.rules {
 		in.rules[i] = newActiveRule(a.rule, in.seed, requests)
-		in.rules[i].hold = a.hold
+		in.rules[i].hold, in.rules[i].shared = a.hold, a.shared
 		a.lagEnds = time.Time{}
 	}
 	in.updateIndexLocked()
@@ -220,12 +237,16 @@ func (in *Injector) Status() []Status {
 
 // StatusOf is Status for the rules whose text is wanted. It calls isWanted while the Injector is locked.
 func (in *Injector) StatusOf(isWanted func(rule string) bool) []Status {
+	return in.statusWhere(func(a *activeRule) bool { return isWanted(a.text) })
+}
+
+func (in *Injector) statusWhere(isWanted func(*activeRule) bool) []Status {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	requests := in.requestCounts()
 	all := []Status{}
 	for _, a := range in.rules {
-		if isWanted(a.text) {
+		if isWanted(a) {
 			all = append(all, a.status(requests))
 		}
 	}
@@ -243,9 +264,14 @@ func (in *Injector) Lookup(nameOrRule string) (Status, error) {
 	return a.status(in.requestCounts()), nil
 }
 
-// Unfired returns the status of each rule that never fired, without observers.
+// Unfired returns the status of each rule that never fired, without observers and shared rules.
 func (in *Injector) Unfired() []Status {
-	return slices.DeleteFunc(in.Status(), func(st Status) bool { return st.Fired > 0 || st.Rule.IsObserver() })
+	return in.statusWhere(func(a *activeRule) bool { return a.isOwnFault() && a.fired == 0 })
+}
+
+// HasOwnFaultFired reports whether a rule in force has fired that is no observer and no shared rule.
+func (in *Injector) HasOwnFaultFired() bool {
+	return len(in.statusWhere(func(a *activeRule) bool { return a.isOwnFault() && a.fired > 0 })) > 0
 }
 
 // SuspendDelays ends all delays and lags. Until resume is called, later requests are not delayed either.

@@ -34,13 +34,13 @@ type suite struct {
 	scope    string // of its scenario
 
 	// These are about all tests.
-	shared     map[string]fault.Status // the most telling status of each rule from a class or the flags; at most fault.MaxRules
-	undone     map[string]bool         // the flags that a scenario has undone
-	unreported bool                    // nobody has asked for the warnings since the last test
+	shared     fault.Tally     // of the rules from a class or the flags
+	undone     map[string]bool // the flags that a scenario has undone
+	unreported bool            // nobody has asked for the warnings since the last test
 }
 
 func newSuite(s *server.Server) *suite {
-	su := &suite{server: s, strict: s.Config.Criteria.Strict, scope: web.SuiteScope, shared: map[string]fault.Status{}, undone: map[string]bool{}}
+	su := &suite{server: s, strict: s.Config.Criteria.Strict, scope: web.SuiteScope, undone: map[string]bool{}}
 	su.sources = sourcesOf(s.Config.Rules, fromFlags)
 	return su
 }
@@ -70,7 +70,7 @@ func (su *suite) beginTest(step web.ScenarioStep, c *server.Config, topics []bro
 		su.undone[flag] = true
 	}
 	for _, rule := range su.server.Config.Rules {
-		if !slices.ContainsFunc(c.Rules, func(own fault.Rule) bool { return replaces(own, rule) }) {
+		if !slices.ContainsFunc(c.Rules, func(own fault.Rule) bool { return fault.Replaces(own, rule) }) {
 			su.defaults = append(su.defaults, rule)
 		}
 	}
@@ -79,14 +79,6 @@ func (su *suite) beginTest(step web.ScenarioStep, c *server.Config, topics []bro
 		maps.Copy(su.sources, sourcesOf(c.Rules, fromClass))
 	}
 	return slices.Concat(su.defaults, c.Rules)
-}
-
-// replaces reports whether a rule of a test ends a rule of the flags.
-func replaces(own, shared fault.Rule) bool {
-	if shared.IsObserver() { // it disturbs no other rule, but a name or a text must mean one rule
-		return own.String() == shared.String() || own.Name != "" && own.Name == shared.Name
-	}
-	return !own.IsObserver() // the shared fault would fire in place of the test's own
 }
 
 // undoneFlags returns the flags of the start that do not hold with these expected numbers of records and these topics.
@@ -127,20 +119,7 @@ func (su *suite) recordRules() {
 func (su *suite) recordRulesLocked() {
 	isShared := func(rule string) bool { return su.sources[rule] != fromTest }
 	for _, now := range su.server.Faults.StatusOf(isShared) {
-		rule := now.Rule.String()
-		before, known := su.shared[rule]
-		if before.Fired > 0 {
-			continue
-		}
-		if now.Rule.IsObserver() {
-			continue // a count of zero is no reason for a warning
-		}
-		if !known && len(su.shared) == fault.MaxRules {
-			continue
-		}
-		if now.Fired > 0 || now.Seen >= before.Seen {
-			su.shared[rule] = now
-		}
+		su.shared.Record(now)
 	}
 }
 
@@ -151,7 +130,7 @@ func (su *suite) BeforeOwnRule(own fault.Rule) {
 	su.recordRulesLocked()
 	var kept []fault.Rule
 	for _, rule := range su.defaults {
-		if replaces(own, rule) {
+		if fault.Replaces(own, rule) {
 			su.server.Faults.Remove(rule.String()) //nolint:errcheck // the test may have removed it
 		} else {
 			kept = append(kept, rule)
@@ -209,12 +188,7 @@ func (su *suite) Warnings() (all []string) {
 	for _, flag := range slices.Sorted(maps.Keys(su.undone)) {
 		all = append(all, "the reset before a test undoes "+flag+": declare it in the topics of the test")
 	}
-	for _, rule := range slices.Sorted(maps.Keys(su.shared)) {
-		if status := su.shared[rule]; status.Fired == 0 {
-			all = append(all, "in all tests, "+status.Report())
-		}
-	}
-	return all
+	return append(all, su.shared.Unfired()...)
 }
 
 // logWarnings logs the warnings unless a package has asked for them. Some test runners have no hook after their last test.

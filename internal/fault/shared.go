@@ -1,0 +1,107 @@
+package fault
+
+import (
+	"maps"
+	"slices"
+	"sync"
+)
+
+// A shared rule applies to many tests. It need not fire in each, and it gives way to the rules of a test.
+
+// Replaces reports whether a test's own rule ends a shared rule.
+func Replaces(own, shared Rule) bool {
+	if shared.IsObserver() { // it disturbs no other rule, but a name or a text must mean one rule
+		return own.String() == shared.String() || own.Name != "" && own.Name == shared.Name
+	}
+	return !own.IsObserver() // the shared fault would fire in place of the test's own
+}
+
+// A Tally has the most telling status of each shared fault in all tests, for at most MaxRules rules. The zero value is empty.
+// It is safe for concurrent use.
+type Tally struct {
+	mu     sync.Mutex
+	byRule map[string]Status
+}
+
+// Record adds what a rule has done in one test. It may be called again for the same test.
+func (t *Tally) Record(now Status) {
+	if now.Rule.IsObserver() {
+		return // it need not fire
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	rule := now.Rule.String()
+	before, known := t.byRule[rule]
+	if before.Fired > 0 {
+		return
+	}
+	if !known && len(t.byRule) == MaxRules {
+		return
+	}
+	if t.byRule == nil {
+		t.byRule = map[string]Status{}
+	}
+	if now.Fired > 0 || now.Seen >= before.Seen {
+		t.byRule[rule] = now
+	}
+}
+
+// Unfired returns a report on each rule that has fired in no test.
+func (t *Tally) Unfired() (reports []string) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for _, rule := range slices.Sorted(maps.Keys(t.byRule)) {
+		if status := t.byRule[rule]; status.Fired == 0 {
+			reports = append(reports, "in all tests, "+status.Report())
+		}
+	}
+	return reports
+}
+
+func (a *activeRule) isOwnFault() bool { return !a.shared && !a.rule.IsObserver() }
+
+// Share adds a shared rule, unless a rule in force replaces it. A rule that Add adds later replaces it, too, and Unfired leaves it out.
+// The errors are those of Add.
+func (in *Injector) Share(r Rule) error {
+	_, err := in.add(r, true)
+	return err
+}
+
+// Unshare removes the shared rules. Requests that they hold go on.
+func (in *Injector) Unshare() {
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	in.removeLocked(func(a *activeRule) bool { return a.shared })
+}
+
+// SharedStatus returns the most telling status of each fault that Share has added, also if it was removed or reset since.
+func (in *Injector) SharedStatus() []Status {
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	in.tallySharedLocked()
+	in.sharedTally.mu.Lock()
+	defer in.sharedTally.mu.Unlock()
+	return slices.Collect(maps.Values(in.sharedTally.byRule))
+}
+
+// tallySharedLocked has to be called before a shared rule loses its counters.
+func (in *Injector) tallySharedLocked() {
+	for _, a := range in.rules {
+		if a.shared {
+			in.sharedTally.Record(a.status(in.requestCounts()))
+		}
+	}
+}
+
+// isReplacedLocked reports whether a test's own rule in force replaces a shared rule.
+func (in *Injector) isReplacedLocked(shared Rule) bool {
+	return slices.ContainsFunc(in.rules, func(a *activeRule) bool { return !a.shared && Replaces(a.rule, shared) })
+}
+
+// removeReplacedLocked removes the shared rules that a test's own rule replaces.
+func (in *Injector) removeReplacedLocked(own Rule) {
+	isReplaced := func(a *activeRule) bool { return a.shared && Replaces(own, a.rule) }
+	if slices.ContainsFunc(in.rules, isReplaced) { // else the index need not be rebuilt
+		in.removeLocked(isReplaced)
+	}
+}
