@@ -84,7 +84,7 @@ func (t *target) setBatch(b *wire.Batch) {
 		t.attempt = int64(b.Attempt)
 	}
 	t.batch = batchNew
-	if b.Attempt > 1 || b.RepeatsRecords {
+	if b.RepeatsRecords || b.Attempt > 1 && !b.WasAcknowledged {
 		t.batch = batchRetry
 	}
 	if b.Err != nil {

@@ -102,6 +102,9 @@ type Batch struct {
 	// Attempt counts how often the client has sent this batch, beginning with 1. The journal
 	// sets it; it is 0 without a journal.
 	Attempt int
+	// WasAcknowledged means that the batch has no producer id, and the client has got a success for the last attempt with the same
+	// bytes. So the program has written equal records again. The journal sets it.
+	WasAcknowledged bool
 	// RepeatsRecords means that the client has sent one of the records before, without an acknowledgement.
 	// The fault injector sets it, and only if a rule needs it.
 	RepeatsRecords bool

@@ -86,10 +86,11 @@ func (j *Journal) arrive(req *wire.Request, a arrival) *request {
 	}
 	for i := range req.Batches {
 		b := &req.Batches[i]
-		b.Attempt = 1
+		b.Attempt, b.WasAcknowledged = 1, false
 		if p := j.partitionLocked(b.Topic, b.Partition); p != nil && b.Err == nil {
 			r.partition, r.sent = p, j.state.attempt(p, b, req.Client)
 			b.Attempt = int(r.sent.attempts)
+			b.WasAcknowledged = b.Header.ProducerID < 0 && r.sent.wasAcknowledged(req.Conn)
 		}
 	}
 	return r

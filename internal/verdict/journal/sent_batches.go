@@ -32,6 +32,8 @@ type sentBatch struct {
 	attempts       int32
 	responses      int32 // to these attempts, also if the client did not get them
 
+	acknowledged bool // the last attempt, without a fault that may have made the client give up
+
 	stored     bool
 	crc        uint32 // of the stored copy
 	offset     int64  // of its first record
@@ -120,11 +122,21 @@ func (p *partition) nonidempotentKey(h *kmsg.RecordBatch, client string) uint64 
 	return p.random ^ uint64(h.CRC)<<32 ^ uint64(uint32(h.NumRecords)) ^ maphash.String(clientSeed, client)
 }
 
+// wasAcknowledged reports whether the client has got the acknowledgement of the last attempt. A reset of its connection may have discarded it.
+func (b *sentBatch) wasAcknowledged(conn *wire.Conn) bool {
+	if !b.acknowledged || b.connection == conn.ID {
+		return b.acknowledged
+	}
+	_, wasReset := conn.WasReset(b.connection)
+	return !wasReset
+}
+
 // record updates what is remembered of a batch. It turns the outcome of a recognized retry into Duplicate. Usually that is the second
 // delivery with a response. If the response to a retry overtook the first one, only the time in it shows which one was stored. Then record
 // returns the outcome that the event has to show. mayDiffer means that the log may have other records under the same sequence numbers.
 func (b *sentBatch) record(e *Event, hasTime bool) (shown Outcome, mayDiffer bool) {
 	b.responses++
+	b.acknowledged = e.Result.Outcome == Accepted && e.Response.succeeded() && len(e.Rules) == 0
 	switch {
 	case e.Result.Outcome != Accepted:
 		return "", false

@@ -80,8 +80,12 @@ func TestRetryWithOtherBytes(t *testing.T) {
 		{"a retry in another partition", "orders", 1, plain("b").at(2), false},
 		{"the retry of the equal record", "orders", 0, plain("b").at(3), false},
 		{"a record that equals an acknowledged one", "orders", 0, plain("b").at(4), true},
+		{"its retry", "orders", 0, plain("b").at(4), false},
+		{"a batch with the bytes of an acknowledged one", "orders", 0, plain("b").at(4), true},
+		{"its retry", "orders", 0, plain("b").at(4), false},
 		{"an equal record of an idempotent producer", "orders", 0, by(1000, 0, "b"), true},
 		{"its retry", "orders", 0, by(1000, 0, "b"), false},
+		{"its retry after the acknowledgement", "orders", 0, by(1000, 0, "b"), false},
 	} {
 		if isNew := p.sendTo(tt.topic, tt.partition, tt.batch.raw()).ErrorCode != 0; isNew != tt.isNew {
 			t.Errorf("%s: new is %t, want %t", tt.name, isNew, tt.isNew)
