@@ -10,13 +10,8 @@ import (
 // Describe says the rule in one sentence: when it fires, on which requests, how often,
 // what it does, and what the client then does not know.
 func (r Rule) Describe() string {
-	api, _ := wire.Lookup(r.API)
-	article := "a "
-	if strings.ContainsRune("AEIOU", rune(api.Name[0])) {
-		article = "an "
-	}
 	var b strings.Builder
-	b.WriteString([]string{Before: "Before", After: "After"}[r.Phase] + " handling " + article + api.Name + " request")
+	b.WriteString([]string{Before: "Before", After: "After"}[r.Phase] + " handling " + r.describeRequest())
 	for i := range matchers {
 		if matchers[i].isSet(&r) {
 			b.WriteString(" " + matchers[i].describeRule(&r))
@@ -33,6 +28,18 @@ func (r Rule) Describe() string {
 	}
 	b.WriteString(r.describeAction() + ".")
 	return b.String()
+}
+
+// describeRequest returns text such as "an OffsetCommit request".
+func (r *Rule) describeRequest() string {
+	if r.API == AllAPIs {
+		return "any request"
+	}
+	api, _ := wire.Lookup(r.API)
+	if strings.ContainsRune("AEIOU", rune(api.Name[0])) {
+		return "an " + api.Name + " request"
+	}
+	return "a " + api.Name + " request"
 }
 
 // describeSchedule says on which of the matching requests the rule fires.

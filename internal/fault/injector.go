@@ -359,10 +359,14 @@ func (in *Injector) extendIndexLocked(oldFaults, oldObservers *ruleIndex, added 
 		if a.rule.IsObserver() {
 			index = observers
 		}
-		rules := &index[a.rule.API][a.rule.firesAt()]
-		*rules = append(*rules, a)
+		for api := range index {
+			if a.rule.covers(int16(api)) {
+				rules := &index[api][a.rule.firesAt()]
+				*rules = append(*rules, a)
+			}
+		}
 		if a.rule.API == int16(kmsg.ShareAcknowledge) { // see rulesFor
-			rules = &index[kmsg.ShareFetch][a.rule.Phase]
+			rules := &index[kmsg.ShareFetch][a.rule.Phase]
 			*rules = append(*rules, a)
 		}
 	}
@@ -387,7 +391,7 @@ func (x *ruleIndex) rulesFor(body kmsg.Request, phase Phase) []*activeRule {
 	if body.Key() != int16(kmsg.ShareFetch) || wire.Acknowledges(body) {
 		return rules
 	}
-	return slices.DeleteFunc(slices.Clone(rules), func(a *activeRule) bool { return a.rule.API != body.Key() })
+	return slices.DeleteFunc(slices.Clone(rules), func(a *activeRule) bool { return !a.rule.covers(body.Key()) })
 }
 
 // has reports whether there is any rule for the API.

@@ -76,6 +76,8 @@ func clip(name string) string {
 func (a *activeRule) nearMiss(seen int, requests []uint64) string {
 	api := a.rule.api()
 	switch {
+	case seen == 0 && a.rule.API == AllAPIs:
+		return "saw no request"
 	case seen == 0 && a.checked == 0:
 		return "saw no " + api + " request" + a.otherRequests(requests)
 	case a.checked == 0:
@@ -190,6 +192,9 @@ func (a *activeRule) closestName() string {
 
 // countRequests returns text such as "1 fetch request" or "3 fetch requests".
 func countRequests(n int, api string) string {
+	if api == allAPIsWord {
+		return text.Plural(n, "request", "requests")
+	}
 	if n == 1 {
 		return "1 " + api + " request"
 	}

@@ -36,6 +36,7 @@ var synonyms = map[string]string{
 	"broker": "node", "broker_id": "node", "node_id": "node",
 	"retry": "attempt", "try": "attempt", "delivery": "attempt",
 	"probability": "chance", "prob": "chance", "percent": "chance",
+	"all": allAPIsWord, "any": allAPIsWord, "every": allAPIsWord,
 	"limit": "times", "count": "times", "max": "times", "skip": "nth", "label": "name",
 }
 
@@ -223,14 +224,18 @@ func (p *parser) phase() error {
 // api parses the API, such as produce.
 func (p *parser) api() error {
 	names := apiNames()
-	want := "one of " + text.JoinOr(names)
+	want := "* for all APIs, or one of " + text.JoinOr(names)
 	t, err := p.word(want)
 	if err != nil {
 		return err
 	}
+	if t.text == allAPIsWord {
+		p.rule.API = AllAPIs
+		return p.checkAllAPIs(t)
+	}
 	api, ok := wire.LookupName(text.Fold(t.text))
 	if !ok {
-		suggestion := text.Suggest(t.text, names)
+		suggestion := suggest(t.text, append(names, allAPIsWord))
 		if suggestion != "" {
 			want = "" // the long list would hide the suggestion
 		}
@@ -293,8 +298,8 @@ func (p *parser) keyValue(seen map[string]bool) error {
 	if err := p.checkObserverKey(t, k); err != nil {
 		return err
 	}
-	if want := k.needs(&p.rule); want != "" {
-		return p.fail(t, fmt.Sprintf("%s can never match %s %s", k.name, p.rule.Phase, p.rule.api()), want, "")
+	if err := p.checkKey(t, k); err != nil {
+		return err
 	}
 	if seen["nth"] && seen["every"] {
 		return p.fail(t, "nth and every in one rule", "one of them: nth=N begins at the Nth match, every=N takes each Nth", "")

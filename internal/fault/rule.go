@@ -124,7 +124,7 @@ type Rule struct {
 	Crash    cluster.Crash // for the action Crash
 	Lose     bool          // for the action Crash after Produce: no follower has the batches
 	Phase    Phase
-	API      int16 // the key of a served API
+	API      int16 // the key of a served API, or AllAPIs
 
 	// Conditions. An empty one matches everything. All of them must match the same batch,
 	// or the same partition, of a request.
@@ -208,6 +208,9 @@ func durationText(d time.Duration) string { return text.Duration(d) }
 
 // api returns the API as a rule spells it, such as init_producer_id.
 func (r *Rule) api() string {
+	if r.API == AllAPIs {
+		return allAPIsWord
+	}
 	api, ok := wire.Lookup(r.API)
 	if !ok {
 		return strconv.Itoa(int(r.API)) // Add parses the text and rejects it

@@ -29,10 +29,20 @@ func (s Status) Report() string {
 	return report
 }
 
+// seen returns the number of requests that the rule is for, since it was added or reset.
+func (a *activeRule) seen(requests []uint64) (n int) {
+	for api := range requests {
+		if a.rule.covers(int16(api)) {
+			n += int(requests[api] - a.requestsAtStart[api])
+		}
+	}
+	return n
+}
+
 // status returns the rule's status. requests has the number of requests of each API so far.
 func (a *activeRule) status(requests []uint64) Status {
 	s := Status{
-		Rule: a.rule, Seen: int(requests[a.rule.API] - a.requestsAtStart[a.rule.API]),
+		Rule: a.rule, Seen: a.seen(requests),
 		Matched: a.matched, Fired: a.fired, NoEffect: a.noResponse, Held: a.hold.requests,
 	}
 	if a.fired == 0 {
