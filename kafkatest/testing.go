@@ -3,8 +3,10 @@ package kafkatest
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
+	"github.com/fencepostmq/fencepost/internal/server"
 	"github.com/fencepostmq/fencepost/internal/text"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 )
@@ -21,10 +23,11 @@ type TB interface {
 
 // RunT starts a broker for a test and closes it when the test ends. The test fails if a fault
 // rule never fired. If a rule has fired and the test has never asked for the verdict, it also fails for a proved
-// duplicate or a false acknowledgement. If the test fails, RunT logs the seed, the fault rules and the last events.
+// duplicate or a false acknowledgement. If the test fails, RunT logs the seed, the fault rules, the last events and the rejected requests.
 func RunT(t TB, options ...Option) *Broker {
 	t.Helper()
-	b, err := Run(options...)
+	keepRejected := func(c *server.Config) error { c.KeepsRejected = true; return nil }
+	b, err := Run(append(slices.Clip(options), keepRejected)...)
 	if err != nil {
 		t.Fatalf("fencepost: %s", verdict.SentenceInGo(err.Error(), "kafkatest"))
 	}
@@ -172,6 +175,9 @@ func (b *Broker) failureReport() string {
 	}
 	for _, e := range events {
 		fmt.Fprintf(&s, "  %s\n", text.Printable(e.String()))
+	}
+	if lines := b.server.Rejected.Lines(); len(lines) > 0 {
+		fmt.Fprintf(&s, "the broker has rejected these requests, the latest first:\n  %s", strings.Join(lines, "\n  "))
 	}
 	return strings.TrimRight(s.String(), "\n")
 }

@@ -160,6 +160,7 @@ func (b *Broker) Reset() {
 	b.member.beforeReset()
 	b.server.Faults.Reset()
 	b.server.Counter.Reset()
+	b.server.Rejected.Reset()
 	if b.server.Tracer != nil {
 		b.server.Tracer.Reset()
 	}

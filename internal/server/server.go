@@ -18,6 +18,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/server/count"
 	"github.com/fencepostmq/fencepost/internal/server/intercept"
 	"github.com/fencepostmq/fencepost/internal/server/listener"
+	"github.com/fencepostmq/fencepost/internal/server/rejected"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/fencepostmq/fencepost/internal/verdict/journal"
 	"github.com/fencepostmq/fencepost/internal/wire"
@@ -32,6 +33,7 @@ type Server struct {
 	Host      *listener.Host
 	Wire      *wire.Server
 	Journal   *journal.Journal
+	Rejected  rejected.Log // empty without Config.KeepsRejected
 	Usage     Usage
 	Positions *admin.Positions
 	Intercept *intercept.Handler
@@ -90,6 +92,9 @@ func New(c *Config) (_ *Server, err error) {
 		handler = wire.RequireSASL(handler)
 	}
 	handler = wire.DropAfterCrash(handler)
+	if c.KeepsRejected {
+		handler = s.Rejected.Observe(handler)
+	}
 	s.Journal = journal.New(handler, journal.Options{
 		Seed: c.Seed, Criteria: c.Criteria, Ordered: c.Ordered, Shared: s.Backend.IsReal(), SeesMarkers: !s.Backend.IsReal(), RetryTimeout: c.Settle,
 		Finish: s.Finish, TopicName: s.Backend.TopicName, Retention: s.Backend.Retention, Warn: func(sentence string) { c.Log.Warn(sentence) },
