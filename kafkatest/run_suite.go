@@ -124,7 +124,7 @@ func (s *suite) end(hasFailedTest bool) verdict.Result {
 	process.mu.Unlock()
 	for _, m := range open {
 		m.finish()
-		m.passToSuite()
+		m.passToSuite("the broker that " + m.test + " has left open") // later tests may have used it, too
 	}
 
 	s.mu.Lock()

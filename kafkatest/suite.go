@@ -64,7 +64,7 @@ type member struct {
 
 // newMember returns the config of a broker, with the options of the suite if the broker belongs to one.
 func newMember(options []Option) (*member, *server.Config, error) {
-	m := &member{options: options, test: "the broker that was running before RunSuite"}
+	m := &member{options: options, test: "TestMain"}
 	c, err := server.NewConfig(options)
 	if err != nil || c.InSweep {
 		return m, c, err
@@ -149,7 +149,7 @@ func (m *member) finish() { m.judge(m.takeSuite()) }
 func (m *member) beforeClose() {
 	m.finish()
 	if !m.hasT {
-		m.passToSuite()
+		m.passToSuite(m.test)
 	}
 	process.mu.Lock()
 	defer process.mu.Unlock()
@@ -190,10 +190,10 @@ func (m *member) takeJudgements() (*suite, []judgement) {
 }
 
 // passToSuite leaves the judgements to the end of the run.
-func (m *member) passToSuite() {
+func (m *member) passToSuite(test string) {
 	s, all := m.takeJudgements()
 	for _, j := range all {
-		j.test = m.test
+		j.test = test
 		s.mu.Lock()
 		s.judgements = append(s.judgements, j)
 		s.mu.Unlock()
