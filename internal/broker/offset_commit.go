@@ -23,7 +23,7 @@ import (
 //   - Topics have names up to version 9, and ids from version 10 on.
 //
 // Differences from Apache Kafka:
-//   - Offsets do not expire, and the retention time of versions 2 to 4 is ignored.
+//   - Offsets expire only by the retention time of versions 2 to 4, and already when the last member leaves.
 //   - There is a limit for offsets (POLICY_VIOLATION); see package group.
 
 const (
@@ -51,7 +51,7 @@ func (b *Broker) offsetCommit(r *kmsg.OffsetCommitRequest) kmsg.Response {
 // the partitions that exist, if there are any.
 func (b *Broker) commitOffsets(r *kmsg.OffsetCommitRequest, resp *kmsg.OffsetCommitResponse, commit func(group.CommitRequest) ([]error, error)) {
 	member := group.MemberRef{Group: r.Group, MemberID: r.MemberID, InstanceID: r.InstanceID, Generation: r.Generation}
-	c := group.CommitRequest{MemberRef: member, HasEpochs: r.Version >= commitEpochsSince}
+	c := group.CommitRequest{MemberRef: member, HasEpochs: r.Version >= commitEpochsSince, RetentionMillis: wire.CommitRetention(r)}
 	var codes []*int16 // the error codes in the response, one for each offset of c
 	var topics []*topic
 	resp.Topics = make([]kmsg.OffsetCommitResponseTopic, len(r.Topics))

@@ -189,6 +189,7 @@ type Offset struct {
 	LeaderEpoch int32 `json:"leader_epoch"`
 	Metadata    Text  `json:"metadata,omitempty"`
 	Time        int64 `json:"time"`                 // in ms since 1970
+	Expires     int64 `json:"expires,omitempty"`    // the same, if its commit had a retention time
 	Superseded  bool  `json:"superseded,omitempty"` // by a later commit outside the transaction
 }
 

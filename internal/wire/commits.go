@@ -42,6 +42,43 @@ func Commits(req kmsg.Request, result, response kmsg.Response) (all []Commit) {
 	return all
 }
 
+// CommitRetention returns the retention time of a request in milliseconds, or nil if it leaves that to the broker.
+func CommitRetention(req *kmsg.OffsetCommitRequest) *int64 {
+	const since, until, brokerDefault = 2, 4, -1
+	if req.Version < since || req.Version > until || req.RetentionTimeMillis == brokerDefault {
+		return nil
+	}
+	return new(req.RetentionTimeMillis)
+}
+
+// A GroupOffset is the offset of a group in one partition, or -1 if it has none.
+type GroupOffset struct {
+	Group string
+	TopicPartition
+	Offset int64
+}
+
+// FetchedOffsets returns the offsets that a response has without an error. Since version 8 a request can name several groups.
+func FetchedOffsets(req *kmsg.OffsetFetchRequest, resp *kmsg.OffsetFetchResponse) (all []GroupOffset) {
+	for _, t := range resp.Topics {
+		for _, p := range t.Partitions {
+			if resp.ErrorCode|p.ErrorCode == 0 {
+				all = append(all, GroupOffset{req.Group, TopicPartition{t.Topic, p.Partition}, p.Offset})
+			}
+		}
+	}
+	for _, g := range resp.Groups {
+		for _, t := range g.Topics {
+			for _, p := range t.Partitions {
+				if g.ErrorCode|p.ErrorCode == 0 {
+					all = append(all, GroupOffset{g.Group, TopicPartition{t.Topic, p.Partition}, p.Offset})
+				}
+			}
+		}
+	}
+	return all
+}
+
 // A commitKey names a partition by the id of its topic, or in older versions by the name.
 type commitKey struct {
 	topic     string

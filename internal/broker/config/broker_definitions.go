@@ -55,7 +55,7 @@ var brokerDefinitions = []definition{
 	{name: "offset.metadata.max.bytes", kind: integer, value: "4096", readOnly: true,
 		doc: "The most characters of the metadata of a committed offset."},
 	{name: "offsets.retention.minutes", kind: integer, value: "10080",
-		doc: "Has no effect: committed offsets do not expire."},
+		doc: "Has no effect: an offset expires only if its commit has a retention time."},
 	{name: "offsets.topic.num.partitions", kind: integer, value: "50", readOnly: true,
 		doc: "The partitions of __consumer_offsets."},
 	{name: "offsets.topic.replication.factor", kind: short, value: "3", readOnly: true,

@@ -360,6 +360,7 @@ func (g *classicGroup) completeRebalance() {
 	if len(g.members) == 0 {
 		g.state, g.protocol, g.subscribedTopics = Empty, "", g.findSubscribedTopics()
 		g.publish()
+		g.c.expireLocked(g.id)
 		return
 	}
 	g.protocol = g.chooseProtocol()

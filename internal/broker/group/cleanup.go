@@ -15,6 +15,7 @@ func (c *Coordinator) scheduleCleanupLocked() {
 	}
 	c.startTimerLocked(&c.cleanup, cleanupInterval, func() {
 		c.cleanup.stop()
+		c.expireAllLocked()
 		c.deleteUnusedLocked()
 		c.scheduleCleanupLocked()
 	})

@@ -163,6 +163,7 @@ func (g *consumerGroup) fence(m *consumerMember) {
 	g.epoch++
 	if len(g.members) == 0 {
 		g.targetEpoch, g.targetTime = g.epoch, time.Time{}
+		g.c.expireLocked(g.group.id)
 	}
 }
 

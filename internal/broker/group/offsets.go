@@ -35,6 +35,7 @@ func (o *CommittedOffset) size(topic string) int64 {
 type storedOffset struct {
 	CommittedOffset
 	committed int64 // in ms since 1970
+	expires   int64 // the same; 0 if it stays
 }
 
 // A PartitionOffset is a committed offset with its partition.
@@ -49,6 +50,8 @@ type CommitRequest struct {
 	Offsets   []PartitionOffset
 	// HasEpochs means that the version of the request can return the epoch errors of the consumer protocol.
 	HasEpochs bool
+	// RetentionMillis is how long the offsets stay once the group is empty, from now on. With nil they stay for ever.
+	RetentionMillis *int64
 }
 
 // Commit stores offsets. It returns an error or nil for each offset, or one error for
@@ -62,8 +65,9 @@ func (c *Coordinator) Commit(r CommitRequest) ([]error, error) {
 		return nil, err
 	}
 	results := make([]error, len(r.Offsets))
+	now := time.Now().UnixMilli()
 	for i, o := range r.Offsets {
-		results[i] = c.storeLocked(g, o, time.Now().UnixMilli())
+		results[i] = c.storeLocked(g, o.Partition, storedOffset{o.CommittedOffset, now, expiry(now, r.RetentionMillis)})
 		if results[i] == nil {
 			g.supersedePending(o.Partition)
 		}
@@ -109,19 +113,19 @@ func (g *classicGroup) checkCommit(ref MemberRef) error {
 }
 
 // storeLocked stores an offset in place of the previous one.
-func (c *Coordinator) storeLocked(g *group, o PartitionOffset, committed int64) error {
-	old, replaces := g.offsets[o.Topic][o.Number]
-	if err := c.reserveOffsetLocked(g, o, replaces); err != nil {
+func (c *Coordinator) storeLocked(g *group, p Partition, o storedOffset) error {
+	old, replaces := g.offsets[p.Topic][p.Number]
+	if err := c.reserveOffsetLocked(g, PartitionOffset{p, o.CommittedOffset}, replaces); err != nil {
 		return err
 	}
 	if replaces {
-		c.releaseOffsetLocked(g, o.Topic, old.CommittedOffset)
+		c.releaseOffsetLocked(g, p.Topic, old.CommittedOffset)
 	}
-	if g.offsets[o.Topic] == nil {
-		g.offsets[o.Topic] = map[int32]storedOffset{}
+	if g.offsets[p.Topic] == nil {
+		g.offsets[p.Topic] = map[int32]storedOffset{}
 	}
-	g.offsets[o.Topic][o.Number] = storedOffset{o.CommittedOffset, committed}
-	c.publishOffsetLocked(g, o.Partition)
+	g.offsets[p.Topic][p.Number] = o
+	c.publishOffsetLocked(g, p)
 	return nil
 }
 

@@ -98,11 +98,11 @@ func (g *group) save(partitions map[Partition]bool) saved.Group {
 }
 
 func (o pendingOffset) save() saved.Offset {
-	return saved.Offset{Offset: o.Offset, LeaderEpoch: o.LeaderEpoch, Metadata: saved.Text(o.Metadata), Time: o.committed, Superseded: o.superseded}
+	return saved.Offset{Offset: o.Offset, LeaderEpoch: o.LeaderEpoch, Metadata: saved.Text(o.Metadata), Time: o.committed, Expires: o.expires, Superseded: o.superseded}
 }
 
 func restoreOffset(s saved.Offset) pendingOffset {
-	return pendingOffset{storedOffset{CommittedOffset{s.Offset, s.LeaderEpoch, string(s.Metadata)}, s.Time}, s.Superseded}
+	return pendingOffset{storedOffset{CommittedOffset{s.Offset, s.LeaderEpoch, string(s.Metadata)}, s.Time, s.Expires}, s.Superseded}
 }
 
 // Restore applies a change. It must be called before OnChange, and before the first request.
@@ -160,6 +160,5 @@ func (c *Coordinator) restoreOffsetsLocked(g *group, s saved.GroupOffsets) error
 	if s.Committed == nil {
 		return nil
 	}
-	o := restoreOffset(*s.Committed)
-	return c.storeLocked(g, PartitionOffset{p, o.CommittedOffset}, o.committed)
+	return c.storeLocked(g, p, restoreOffset(*s.Committed).storedOffset)
 }

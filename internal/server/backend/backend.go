@@ -48,6 +48,7 @@ type Backend interface {
 	SetCrashed(id int32)
 	RemovePendingMembers(group string)
 	ExpireTransaction(transactionalID string) bool
+	ExpireOffsets()
 	DisableCompaction(reason error)
 	Retention(topic string) (ms int64)
 	ProducerTag() producer.Tag

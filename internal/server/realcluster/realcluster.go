@@ -55,6 +55,7 @@ func (r *realCluster) IsReal() bool                  { return true }
 func (r *realCluster) SetCrashed(int32)              {}
 func (r *realCluster) RemovePendingMembers(string)   {}
 func (r *realCluster) ExpireTransaction(string) bool { return false }
+func (r *realCluster) ExpireOffsets()                {}
 func (r *realCluster) DisableCompaction(error)       {}
 func (r *realCluster) Retention(string) int64        { return -1 }
 func (r *realCluster) ProducerTag() producer.Tag     { return 0 }

@@ -70,31 +70,16 @@ func (j *Journal) joined(r *request, group string) {
 	}
 }
 
-// offsetsRead records the response to OffsetFetch. Since version 8 a request can name several groups.
+// offsetsRead records the response to OffsetFetch.
 func (j *Journal) offsetsRead(r *request, fetch *kmsg.OffsetFetchRequest, resp *kmsg.OffsetFetchResponse) {
 	stable := fetch.RequireStable || fetch.Version < 7 // since version 7, requests without it may only look at the lag
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	add := func(group, topic string, partition int32, offset int64, code int16) {
-		if code != 0 {
-			return
-		}
-		if in, ok := j.inputLocked(group, topic, partition); ok {
-			reader := j.consumers.asked(r.req.Client, group, wire.TopicPartition{Topic: topic, Partition: partition})
-			reader.committed, reader.starting = offset, reader.starting+1
-			j.addGroupEventLocked(facts.GroupEvent{Input: in, Kind: facts.OffsetRead, At: r.responded, To: offset, Stable: stable})
-		}
-	}
-	for _, t := range resp.Topics {
-		for _, p := range t.Partitions {
-			add(fetch.Group, t.Topic, p.Partition, p.Offset, resp.ErrorCode|p.ErrorCode)
-		}
-	}
-	for _, g := range resp.Groups {
-		for _, t := range g.Topics {
-			for _, p := range t.Partitions {
-				add(g.Group, t.Topic, p.Partition, p.Offset, g.ErrorCode|p.ErrorCode)
-			}
+	for _, o := range wire.FetchedOffsets(fetch, resp) {
+		if in, ok := j.inputLocked(o.Group, o.Topic, o.Partition); ok {
+			reader := j.consumers.asked(r.req.Client, o.Group, o.TopicPartition)
+			reader.committed, reader.starting = o.Offset, reader.starting+1
+			j.addGroupEventLocked(facts.GroupEvent{Input: in, Kind: facts.OffsetRead, At: r.responded, To: o.Offset, Stable: stable})
 		}
 	}
 }
