@@ -87,7 +87,7 @@ func playHandover(p *play.Player) {
 
 	// The partitions come back to the first instance.
 	p.EndSecond()
-	p.AwaitFor(limit, func(now *stage.Snapshot) bool {
+	p.AwaitDue("the first instance to take its partitions back", limit, func(now *stage.Snapshot) bool {
 		hasNewAssignment := now.Current(s.Target.Number).Assigned > v.Current(s.Target.Number).Assigned
 		isCalm := now.Ready && now.Idle >= p.Spec.Timers.Wave
 		return isCalm && (hasNewAssignment || p.Rec.Restarts > 0)

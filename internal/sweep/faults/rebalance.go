@@ -4,10 +4,8 @@ import (
 	"cmp"
 
 	"github.com/fencepostmq/fencepost/internal/cell"
-	"github.com/fencepostmq/fencepost/internal/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge/cause"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/note"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/trace"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 	"github.com/fencepostmq/fencepost/internal/sweep/play/stage"
@@ -50,15 +48,13 @@ var rebalanceFault = &Fault{
 func rebalanceAtWork(q *play.RequestPlayer) {
 	s := q.Stage
 	assigned := s.Snapshot().Current(s.Target.Number).Assigned
-	groups := s.Kafka.Rebalance()
-	if groups == nil {
+	r := q.BeginRebalance()
+	if r.Groups == nil {
 		q.Abandon("no group rebalances")
-	}
-	for _, group := range groups {
-		q.Note(trace.Disturbed, "group %s rebalances", group)
 	}
 	q.AwaitFor(q.Spec.Timers.LongestPause(), func(v *stage.Snapshot) bool { return v.Current(s.Target.Number).Assigned > assigned })
 	q.Trap.Release()
+	q.AwaitRejoin(r, 0)
 }
 
 func whyNoRebalance(profile *trial.Profile) string {
@@ -78,25 +74,17 @@ func whyNoRebalance(profile *trial.Profile) string {
 // rebalance lets the group rebalance just after the program has fetched the input up to a record. A member learns of it from a heartbeat,
 // so one is held until then.
 func rebalance(p *play.Player, records int) {
-	s, t := p.Stage, p.Spec.Timers
 	hold := holdHeartbeat(p)
 	feedIntoMemory(p, records)
 	if p.Failed() {
 		return
 	}
-	v := s.Snapshot()
-	groups := s.Kafka.Rebalance()
-	for _, group := range groups {
+	r := p.BeginRebalance()
+	if r.Groups != nil {
 		p.Reach()
-		p.Note(trace.Disturbed, "group %s rebalances", group)
 	}
 	hold.Release()
-	// Wait until each group has joined again, and the program is idle. The held heartbeat may be that of a group that only counts
-	// records, and then the group that does the work learns of the rebalance seconds later.
-	p.AwaitFor(p.Base.Pace.StallTime(t, v.Ready), func(now *stage.Snapshot) bool {
-		hasJoined := func(group string) bool { return now.Joins[group] > v.Joins[group] }
-		return lists.Every(groups, hasJoined) && now.Idle >= t.Wave
-	})
+	p.AwaitRejoin(r, p.Spec.Timers.Wave)
 }
 
 const classicHeartbeat = "heartbeat"
@@ -116,7 +104,7 @@ func heartbeatRequest(v *stage.Snapshot) string {
 func holdHeartbeat(p *play.Player) stage.Trap {
 	v := p.AwaitGoal(pace.GotInput)
 	hold := p.Stage.Arm(trial.Point{Phase: cell.Before, Requests: heartbeatRequest(v) + " name=sweep-rebalance"}, trial.Hold)
-	p.AwaitFor(p.Spec.Timers.Stalled, func(*stage.Snapshot) bool { return hold.Fired() > 0 })
+	p.AwaitDue("a heartbeat", p.Spec.Timers.Stalled, func(*stage.Snapshot) bool { return hold.Fired() > 0 })
 	return hold
 }
 

@@ -80,6 +80,7 @@ func Decide(r *recording.Recording, b *baseline.Baseline, rules *Rules) *Decisio
 		rules.applyLeniency(decision.Problems)
 	}
 	doubtAfterRefusal(decision, r)
+	judgeWaits(decision, r)
 	for i := range decision.Problems {
 		p := &decision.Problems[i]
 		p.Evidence = phrase.JoinClauses(p.Evidence, shorterInput(r, b))

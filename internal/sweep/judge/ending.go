@@ -136,7 +136,9 @@ func stalled(r *recording.Recording, isStrict bool, wait time.Duration) Problem 
 	if hasSkippedRecord(r) {
 		p.Text = "the program skipped a record whose write had failed, and wrote it only after it was started again"
 	}
-	if r.Failing != nil {
+	if r.StaysOutOfGroup() {
+		p.Text, p.Advice = "the member never joined its group again, until the program was started again", cause.RejoinAdvice
+	} else if r.Failing != nil {
 		p.Text = "the program did not get on until it was started again: " + r.Failing.String()
 	} else if r.GotError() {
 		p.Advice = "it stalled after an error: let the program exit after a fatal error, or fail its health check; if it retries later, " + offerWait(wait)

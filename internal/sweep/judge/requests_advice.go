@@ -37,6 +37,10 @@ func (end *endState) cureForMissing(request int, sink string, w writer, has []st
 	if seen := cause.Seen(end.rec, sink, wasStored); seen != nil {
 		return *seen
 	}
+	if expired := cause.ExpiredOffset(end.rec, nil); expired != nil && w.isConsumer && !end.wasFetchedAgain(request, w) {
+		expired.Process = w.process
+		return *expired
+	}
 	switch {
 	case !w.isKnown:
 		return cause.Cause{}
@@ -116,6 +120,10 @@ func (end *endState) cureForRepeat(request int, d state.Difference) cause.Cause 
 		allow = ""
 	}
 	wasSentTwice := end.rec.Cell.Fault == cell.Twice || end.rec.Requests.Exchanges[request].Sends > 1
+	if lost := cause.LostCommit(end.rec, nil); lost != nil && w.isConsumer {
+		lost.Process, lost.Advice = w.process, lost.Advice+allow
+		return *lost
+	}
 	switch {
 	case d.Kind == state.Repeated:
 		return w.cure(cause.Resends, "a record can only be written exactly once by an idempotent producer in a process that lives on; otherwise let its readers drop repeats")

@@ -84,6 +84,13 @@ func (p *Player) AwaitFor(limit time.Duration, done func(*stage.Snapshot) bool) 
 	return p.Await(func(v *stage.Snapshot) bool { return done(v) || time.Now().After(end) })
 }
 
+// AwaitDue is AwaitFor for something that a sound program does in time. If it does not, the report names what the cell has gone on without.
+func (p *Player) AwaitDue(what string, limit time.Duration, done func(*stage.Snapshot) bool) {
+	if v := p.AwaitFor(limit, done); !p.Failed() && !done(v) {
+		p.Rec.Overdue = append(p.Rec.Overdue, fmt.Sprintf("the sweep has waited %s for %s, and has gone on without that", limit.Round(time.Second), what))
+	}
+}
+
 // AwaitCommit waits for a commit past a record, and reports whether one has come in time.
 func (p *Player) AwaitCommit(at trace.Location, limit time.Duration) bool {
 	isPassed := func(v *stage.Snapshot) bool { return v.Inputs[at.Partition].Committed > at.Offset }
@@ -210,6 +217,8 @@ func (p *Player) pendingStep(v *stage.Snapshot) string {
 	switch {
 	case len(v.Unready) > 0:
 		return phrase.NameOf(v.Unready[0].Name) + " is not ready yet"
+	case p.awaitsRejoin && v.Idle >= t.Quiet:
+		return "it has not joined its group again"
 	case p.Spec.RequestFile != nil && v.Idle >= t.Quiet:
 		return "it is quiet, and effects may still come"
 	case p.Spec.RequestFile != nil:

@@ -25,6 +25,8 @@ type finisher struct {
 	commits  int
 	progress time.Time // when that number last changed
 	stall    *stallWait
+
+	isRechecked bool // the program has been restarted for pace.Recheck
 }
 
 func (p *Player) newFinisher() *finisher {
@@ -51,7 +53,7 @@ func (p *Player) Finish() {
 		}
 		p.Rec.Silence, p.Rec.Terminated = v.Idle, p.Stage.Reader.IsAlive()
 		p.Rec.Failing = cmp.Or(p.failing(v), p.Rec.Failing)
-		p.Stop(cmp.Or(map[pace.Step]string{pace.Flush: StopFlush, pace.Restart: p.stopStalled()}[step], stopDone))
+		p.Stop(cmp.Or(map[pace.Step]string{pace.Flush: StopFlush, pace.Recheck: stopUnsaved, pace.Restart: p.stopStalled()}[step], stopDone))
 		p.lookLast()
 		after := p.Stage.Snapshot()
 		if after.Fired != v.Fired && interrupted < pace.MaxFailures { // a fault has hit the shutdown, so the program gets another chance
@@ -109,6 +111,7 @@ func (f *finisher) situation(v *stage.Snapshot) pace.Situation {
 	s.Unassigned, s.MayFlush, s.Stalled = assignments(v) < p.dueAssignments, f.flushed != v.Fired, p.Rec.Stalled
 	s.FirstPass = s.SinceCommit < patience && !v.HasReadAgain()
 	s.MayKill = p.Trial.MayKill && !p.Rec.Killed
+	s.CannotCommit = !f.isRechecked && p.cannotCommit(v)
 	s.NeverCommits = p.isLikeUncommitted(v)
 	f.stall.apply(&s, v)
 	if f.lookedAt.After(v.Active) {
@@ -175,9 +178,12 @@ func (f *finisher) isOver(step pace.Step, v, after *stage.Snapshot) bool {
 	case pace.EndHung:
 		p.timeOut(v)
 	case pace.StartAgain:
-		if step == pace.Flush {
+		switch step {
+		case pace.Flush:
 			f.flushed = v.Fired
-		} else {
+		case pace.Recheck:
+			f.isRechecked, p.Rec.Unsaved = true, v.Unsaved()
+		default:
 			p.Rec.Stalled = v.Idle
 		}
 		return false

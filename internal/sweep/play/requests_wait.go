@@ -170,6 +170,9 @@ func (q *RequestPlayer) noteWrongState(i int) {
 // conclude waits for the end of a cell. If work is missing then, all processes are stopped and started again, which may let them finish it.
 func (q *RequestPlayer) conclude() {
 	q.Rec.Silence = q.awaitEnd(pace.SameEnd)
+	if !q.Failed() && q.match().IsRight() {
+		q.recheck()
+	}
 	if q.Failed() {
 		return
 	}
@@ -178,18 +181,23 @@ func (q *RequestPlayer) conclude() {
 		return
 	}
 	outputs := q.Rec.Outputs
-	if q.Rec.Restarts == 0 {
-		q.Rec.FirstOutput = q.Stage.Commands.Output()
-	}
-	for _, in := range q.Stage.Processes() {
-		in.Note(trace.Stopped, "", "SIGTERM, "+q.stopStalled())
-		in.Stop(q.Spec.Timers.Flush + q.Base.Pace.Startup)
-	}
+	q.stopAll(q.stopStalled())
 	q.awaitEnd(pace.SameEndAgain)
 	if slices.ContainsFunc([]recording.Ending{recording.Crashing, recording.TimedOut}, q.hasEnded) { // the restart is no fault of the cell
 		q.Rec.Ending, q.Rec.Outputs = recording.Completed, nil
 	}
 	q.run.Restarted, q.Rec.Outputs = q.Rec.Outputs, outputs
+}
+
+// stopAll sends SIGTERM to all processes. The next wait starts them again.
+func (q *RequestPlayer) stopAll(reason string) {
+	if q.Rec.Restarts == 0 {
+		q.Rec.FirstOutput = q.Stage.Commands.Output()
+	}
+	for _, in := range q.Stage.Processes() {
+		in.Note(trace.Stopped, "", "SIGTERM, "+reason)
+		in.Stop(q.Spec.Timers.Flush + q.Base.Pace.Startup)
+	}
 }
 
 // awaitEnd waits for the end of a cell, takes a last look, and returns the silence before that.

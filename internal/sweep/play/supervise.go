@@ -85,6 +85,8 @@ func (p *Player) Wake() {
 const (
 	stopDone  = "because the run is over"
 	StopFlush = "so that the program flushes"
+
+	stopUnsaved = "because the program has not committed its work"
 )
 
 // stopStalled is the reason for SIGTERM to a program that does not get on.
@@ -180,6 +182,7 @@ func (p *Player) bury(in *stage.Instance, pause time.Duration) {
 	} else {
 		s.Kafka.RemoveMembers(slices.DeleteFunc(slices.Clone(members), func(m trace.Member) bool { return m.Static && in != s.Second }))
 	}
+	s.Kafka.Server.Backend.ExpireOffsets() // Kafka's periodic check may come while the process is down
 	if p.Spec.AbortTransactions {
 		s.Kafka.AbortAbandoned()
 	}

@@ -166,10 +166,36 @@ func (p *Player) checkCounts() {
 func (p *Player) surveyEnd(v *stage.Snapshot) {
 	survey := p.Rec.Survey
 	survey.Settled, p.meter.pace.Behind, p.meter.pace.Spins = v.Settled, v.Behind, p.isComputing()
-	for i := 0; i < len(survey.Calls) && !p.Failed() && p.Spec.Input.Len() > 0; i++ {
-		isWork := func(c dependency.Call) bool { return c.Began.Before(v.Worked.Add(p.Spec.Timers.Quiet)) }
-		survey.Calls[i].Idle = append(survey.Calls[i].Idle, slices.DeleteFunc(p.Stage.Proxies[i].Calls.CallsSince(p.marks[i]), isWork)...)
+	if p.Failed() || p.Spec.Input.Len() == 0 {
+		return
 	}
+	calls, quiet := make([][]dependency.Call, len(survey.Calls)), p.Spec.Timers.Quiet
+	for i := range calls {
+		calls[i] = p.Stage.Proxies[i].Calls.CallsSince(p.marks[i])
+	}
+	end := endOfWork(slices.Concat(calls...), v.Worked, v.Taken, quiet)
+	isWork := func(c dependency.Call) bool { return c.Began.Before(end.Add(quiet)) }
+	for i := range calls {
+		survey.Calls[i].Idle = append(survey.Calls[i].Idle, slices.DeleteFunc(calls[i], isWork)...)
+	}
+}
+
+// endOfWork returns when a program was done with its input. worked is its last sign of work apart from calls.
+//
+// The calls that follow without a pause are work if they come to an end. For example, a consumer without a group fetches 18 records,
+// and needs two seconds to store them on a busy machine.
+func endOfWork(calls []dependency.Call, worked, now time.Time, pause time.Duration) time.Time {
+	slices.SortFunc(calls, func(a, b dependency.Call) int { return a.Began.Compare(b.Began) })
+	end := worked
+	for _, c := range calls {
+		if c.Began.After(end) && c.Began.Sub(end) < pause {
+			end = c.Began
+		}
+	}
+	if now.Sub(end) < pause {
+		return worked // they go on, as those of a relay that begins to poll after its first event
+	}
+	return end
 }
 
 // surveyReplay starts a program without a group once more, after it has handled all its input, to see where it begins.

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
@@ -37,5 +38,31 @@ func TestTableAfterTheCut(t *testing.T) {
 	}
 	if got := writtenTables(tables, calls); !slices.Equal(got, []string{outbox}) {
 		t.Errorf("written tables: %q", got)
+	}
+}
+
+func TestEndOfWork(t *testing.T) {
+	// The last Fetch is at 0, and the run ends after 6 s. All times are in milliseconds.
+	for name, c := range map[string]struct {
+		calls []int
+		want  int
+	}{
+		"no call":                     {nil, 0},
+		"slow work for one fetch":     {[]int{-200, 600, 1200, 1800, 2400}, 2400},
+		"in two dependencies":         {[]int{600, 1800, 1200, 2400}, 2400},
+		"a slow poll":                 {[]int{2500, 5000}, 0},
+		"a slow poll after slow work": {[]int{600, 1200, 5000}, 1200},
+		"a quick poll":                {[]int{900, 1800, 2700, 3600, 4500, 5400}, 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			at := func(millis int) time.Time { return time.UnixMilli(int64(millis)) }
+			var calls []dependency.Call
+			for _, millis := range c.calls {
+				calls = append(calls, dependency.Call{Began: at(millis)})
+			}
+			if got := endOfWork(calls, at(0), at(6000), time.Second); !got.Equal(at(c.want)) {
+				t.Errorf("got %d ms, want %d", got.UnixMilli(), c.want)
+			}
+		})
 	}
 }

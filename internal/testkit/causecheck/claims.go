@@ -188,6 +188,15 @@ var causes = []claim{
 		})
 	}),
 
+	// Commits without an effect.
+	says(`the group's offsets had expired: its commits have a retention time of -?\d+ ms`, func(e *evidence) bool { return len(e.Trace.Expired) > 0 }),
+	says(`the member never joined its group again, so its work was not committed`, func(e *evidence) bool {
+		return e.Trace.HasReadAgain() && e.restarts() != nil && (e.Absence != nil || len(e.Trace.Rejected) > 0)
+	}),
+	says(`its commit was rejected with ([A-Z_]+), and no later one was stored`, func(e *evidence) bool {
+		return e.Trace.HasReadAgain() && e.has(is(trace.Committed), func(a trace.Act) bool { return a.Error == e.words[1] })
+	}),
+
 	// Repeats.
 	says(`after a restart, the program has read old records again and has written for them`, func(e *evidence) bool {
 		return e.Trace.HasReadAgain() && len(e.Trace.Commits) == 0 && e.then(e.restarts(), e.isToSink, e.isStored)

@@ -35,7 +35,8 @@ type consumer struct {
 	member     string
 	generation int32
 	mustJoin   bool
-	positions  offsets // nil while it has no assignment
+	toldAt     time.Time // of a rebalance
+	positions  offsets   // nil while it has no assignment
 }
 
 func (c *client) subscribe(group string, latest bool, onRevoke func()) *consumer {
@@ -51,7 +52,10 @@ func (c *consumer) heartbeat() {
 		if c.sleep(heartbeatInterval); c.positions != nil {
 			generation := c.generation
 			_, err := c.request(&kmsg.HeartbeatRequest{Version: 3, Group: c.group, Generation: generation, MemberID: c.member})
-			c.mustJoin = c.mustJoin || err != nil && generation == c.generation
+			if err != nil && generation == c.generation {
+				c.toldAt = cmp.Or(c.toldAt, time.Now())
+				c.mustJoin = c.mustJoin || time.Since(c.toldAt) >= c.world.lateJoin
+			}
 		}
 	}
 }
@@ -130,7 +134,7 @@ func (c *consumer) join() error {
 		return err
 	}
 	joined := resp.(*kmsg.JoinGroupResponse)
-	c.member, c.generation = joined.MemberID, joined.Generation
+	c.member, c.generation, c.toldAt = joined.MemberID, joined.Generation, time.Time{}
 	resp, err = c.request(&kmsg.SyncGroupRequest{Version: 3, Group: c.group, Generation: c.generation, MemberID: c.member, GroupAssignment: c.assign(joined.Members)})
 	if err != nil {
 		return err
@@ -189,6 +193,9 @@ func (c *consumer) commit(all offsets) {
 		return
 	}
 	req := &kmsg.OffsetCommitRequest{Version: 7, Group: c.group, Generation: c.generation, MemberID: c.member, Topics: []kmsg.OffsetCommitRequestTopic{topic}}
+	if retention := c.world.retention; retention != nil {
+		req.Version, req.RetentionTimeMillis = 2, *retention
+	}
 	if _, err := c.request(req); err != nil {
 		c.logf("commit: %v", err)
 	}

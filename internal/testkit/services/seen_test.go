@@ -19,11 +19,16 @@ import (
 
 // beginWith lets each process of a sweep do something first.
 func beginWith(o *sweep.Options, prelude func(*proc)) {
+	changeWorlds(o, func(w *world, _ stage.Launch) { w.prelude = prelude })
+}
+
+// changeWorlds changes the world of each run of a sweep.
+func changeWorlds(o *sweep.Options, change func(*world, stage.Launch)) {
 	start := o.Start
 	o.Start = func(l stage.Launch) (play.Broker, error) {
 		b, err := start(l)
 		if err == nil {
-			b.(interface{ base() *world }).base().prelude = prelude
+			change(b.(interface{ base() *world }).base(), l)
 		}
 		return b, err
 	}

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/server"
@@ -47,6 +48,9 @@ type world struct {
 
 	prelude func(*proc)      // what each process does first; may be nil
 	peers   []netip.AddrPort // the other servers that each process seems to be connected to
+
+	lateJoin  time.Duration // for which a consumer goes on with its work after it has learned of a rebalance
+	retention *int64        // of its commits, in milliseconds
 
 	threads sync.WaitGroup
 	turns   *turns

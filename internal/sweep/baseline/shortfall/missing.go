@@ -181,6 +181,8 @@ func (m *Shortfall) FatesOf(f compare.Finding) []Fate {
 	switch {
 	case f.Kind == compare.Waiting || m.BehindIn != "":
 		return slices.Repeat([]Fate{InTransit}, records)
+	case f.Kind == compare.WrongValue && m.Base.Profile.HasSilentGroup && slices.ContainsFunc(f.Differences(), isMissingWork):
+		return slices.Repeat([]Fate{Unproven}, records) // the commits may be those of a group that only counts the records
 	case f.Kind != compare.Lost:
 		return slices.Repeat([]Fate{open}, records)
 	}

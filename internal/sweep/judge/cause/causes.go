@@ -93,6 +93,12 @@ func (e *Evidence) specificCause(special func(*Evidence) *Cause) *Cause {
 	if special != nil && e.Finding.Kind != compare.Moved {
 		c = special(e)
 	}
+	if lost := e.afterLostCommit(); lost != nil {
+		if c != nil && c.Note != nil { // the fault still decides whether the repeat is a note, and which
+			lost.Note = &note.Note{Name: c.Note.Name, Text: lost.Text + "; to do: " + lost.Advice}
+		}
+		return lost
+	}
 	if kept := e.keptPosition(); kept != nil {
 		if c != nil && c.Note != nil { // the fault still decides whether the repeat is a note, and which
 			kept.Note = &note.Note{Name: c.Note.Name, Text: "the program repeats work when it gets a partition back: it reads records again that are committed"}

@@ -132,6 +132,10 @@ func (e *Evidence) BeganLate() bool {
 
 // Skipped returns the cause for a consumer that began to read after the lost record.
 func (e *Evidence) Skipped() *Cause {
+	if c := ExpiredOffset(e.Rec, e.Input); c != nil {
+		c.Text = e.Missing() + ", because " + c.Text
+		return c
+	}
 	c := &Cause{
 		Text: e.Missing() + ", because the consumer began at a later offset", Mistake: BeginsLate,
 		Advice: SetEarliest + ", because a group without a committed offset otherwise begins at the end",

@@ -26,6 +26,9 @@ var phrases = map[Mistake]string{
 	SharesKey:          "handles the records of one key at the same time",
 	NeedsOrder:         "depends on which partition it reads first",
 	KeepsPosition:      "goes on from an old position instead of the committed offset",
+	StaysOut:           "does not join its group again",
+	DropsCommit:        "does not repeat a rejected commit",
+	ExpiresOffsets:     "commits offsets that expire",
 
 	WeakAcks:     "does not wait until all replicas have a record",
 	Resends:      "sends a record again that the broker has stored",

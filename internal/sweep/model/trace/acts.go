@@ -162,7 +162,25 @@ func (t *Trace) NoteAct(began time.Time, a Act) {
 	if a.Kind == Called && (a.Error != "" || a.Response == Delivered) {
 		t.countLocked(Attempt{a.Instance, a.Dependency, a.Text}, a.Error)
 	}
+	t.advanceLocked(&a)
 	t.recordLocked(began, a.Event, a)
+}
+
+// A step is one sort of call that a life makes for an input record.
+type step struct {
+	life, input int
+	shape       string
+}
+
+// advanceLocked follows State.Advanced. A poll may name a record, too, but then always the same.
+func (t *Trace) advanceLocked(a *Act) {
+	before := len(t.steps)
+	for _, input := range a.Inputs {
+		put(t.steps, step{a.Life, input, a.Shape}, true)
+	}
+	if len(t.steps) > before {
+		t.state.Advanced = time.Now()
+	}
 }
 
 // carriedBy returns what the batches of a request carry, by topic. It runs before the broker takes ownership of them.

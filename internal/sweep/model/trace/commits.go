@@ -93,8 +93,8 @@ func (t *Trace) setOffsetLocked(r reader, offset int64) {
 	put(t.state.Inputs, r.partition, in)
 }
 
-// offsetsOf returns the offsets of a request that the broker has stored, and its event.
-func offsetsOf(x *exchange) (stored map[reader]int64, e Event) {
+// offsetsOfLocked returns the offsets of a request that the broker has stored, and its event.
+func (t *Trace) offsetsOfLocked(x *exchange) (stored map[reader]int64, e Event) {
 	var texts []string
 	stored, e.Kind = map[reader]int64{}, Committed
 	for _, c := range wire.Commits(x.req.Body, x.reply.Result, x.reply.Response) {
@@ -103,6 +103,7 @@ func offsetsOf(x *exchange) (stored map[reader]int64, e Event) {
 		if c.Stored {
 			stored[reader{c.Group, Partition(c.TopicPartition)}] = c.Offset
 		}
+		t.keepFateLocked(x, c)
 		e.setError(c.ErrorCode)
 	}
 	slices.Sort(texts)
@@ -111,7 +112,7 @@ func offsetsOf(x *exchange) (stored map[reader]int64, e Event) {
 }
 
 func (t *Trace) committedLocked(x *exchange) Event {
-	stored, e := offsetsOf(x)
+	stored, e := t.offsetsOfLocked(x)
 	advanced := t.commitLocked(x, stored)
 	if !advanced && x.reply.Result != nil && e.Error == "" && len(x.reply.Fired) == 0 {
 		return Event{} // some clients commit the same offsets again and again
@@ -159,7 +160,7 @@ func (t *Trace) measureLagLocked(r reader, at time.Time, isAll bool) {
 }
 
 func (t *Trace) committedInTxnLocked(x *exchange, req *kmsg.TxnOffsetCommitRequest) Event {
-	stored, e := offsetsOf(x)
+	stored, e := t.offsetsOfLocked(x)
 	x.act.Conn, x.act.Txn = req.TransactionalID, Inside
 	if x.reply.Result == nil {
 		return e

@@ -20,7 +20,7 @@ func (t *Trace) membershipLocked(x *exchange) Event {
 	switch resp := x.reply.Result.(type) {
 	case *kmsg.JoinGroupResponse:
 		req := x.req.Body.(*kmsg.JoinGroupRequest)
-		t.addMemberLocked(x, req.Group, resp.MemberID, req.InstanceID != nil)
+		t.addMemberLocked(x, req.Group, resp.MemberID, req.InstanceID != nil, rebalanceMillis(req))
 	case *kmsg.SyncGroupResponse:
 		group := x.req.Body.(*kmsg.SyncGroupRequest).Group
 		t.countJoinLocked(group)
@@ -34,7 +34,7 @@ func (t *Trace) membershipLocked(x *exchange) Event {
 	case *kmsg.ConsumerGroupHeartbeatResponse:
 		req := x.req.Body.(*kmsg.ConsumerGroupHeartbeatRequest)
 		if req.MemberEpoch == 0 && resp.MemberID != nil {
-			t.addMemberLocked(x, req.Group, *resp.MemberID, req.InstanceID != nil)
+			t.addMemberLocked(x, req.Group, *resp.MemberID, req.InstanceID != nil, req.RebalanceTimeoutMillis)
 		}
 		if hasNewAssignment(req, resp) {
 			t.state.Active = time.Now()
@@ -42,6 +42,14 @@ func (t *Trace) membershipLocked(x *exchange) Event {
 		}
 	}
 	return Event{}
+}
+
+// rebalanceMillis returns the rebalance timeout of a request. In version 0 that is its session timeout.
+func rebalanceMillis(req *kmsg.JoinGroupRequest) int32 {
+	if req.Version == 0 {
+		return req.SessionTimeoutMillis
+	}
+	return req.RebalanceTimeoutMillis
 }
 
 // hasNewAssignment reports whether a member of a consumer group gets partitions. A partition that another member had to give up first comes
@@ -62,7 +70,7 @@ func hasNewAssignment(req *kmsg.ConsumerGroupHeartbeatRequest, resp *kmsg.Consum
 
 func (t *Trace) streamsHeartbeatLocked(x *exchange, req *kmsg.StreamsGroupHeartbeatRequest, resp *kmsg.StreamsGroupHeartbeatResponse) Event {
 	if req.MemberEpoch == 0 && resp.ErrorCode == 0 {
-		t.addMemberLocked(x, req.Group, req.MemberID, req.InstanceID != nil)
+		t.addMemberLocked(x, req.Group, req.MemberID, req.InstanceID != nil, req.RebalanceTimeoutMillis)
 	}
 	if resp.ActiveTasks == nil {
 		return Event{}
@@ -75,7 +83,7 @@ func (t *Trace) streamsHeartbeatLocked(x *exchange, req *kmsg.StreamsGroupHeartb
 
 func (t *Trace) shareHeartbeatLocked(x *exchange, req *kmsg.ShareGroupHeartbeatRequest, resp *kmsg.ShareGroupHeartbeatResponse) Event {
 	if req.MemberEpoch == 0 && resp.ErrorCode == 0 {
-		t.addMemberLocked(x, req.GroupID, req.MemberID, false)
+		t.addMemberLocked(x, req.GroupID, req.MemberID, false, 0)
 	}
 	if resp.Assignment == nil || len(resp.Assignment.TopicPartitions) == 0 || resp.MemberEpoch == req.MemberEpoch {
 		return Event{}
@@ -86,9 +94,9 @@ func (t *Trace) shareHeartbeatLocked(x *exchange, req *kmsg.ShareGroupHeartbeatR
 
 func (t *Trace) countJoinLocked(group string) { put(t.state.Joins, group, t.state.Joins[group]+1) }
 
-func (t *Trace) addMemberLocked(x *exchange, group, id string, static bool) {
+func (t *Trace) addMemberLocked(x *exchange, group, id string, static bool, rebalanceMillis int32) {
 	put(t.state.Groups, group, true)
-	if l, m := &t.state.Lives[x.life], (Member{group, id, static}); id != "" && !slices.Contains(l.Members, m) {
+	if l, m := &t.state.Lives[x.life], (Member{group, id, static, time.Duration(rebalanceMillis) * time.Millisecond}); id != "" && !slices.Contains(l.Members, m) {
 		l.Members = add(l.Members, m)
 	}
 }

@@ -28,15 +28,18 @@ type State struct {
 	// Transactions has the transactional ids that the program has used.
 	Transactions map[string]Transaction
 
-	Lives    []Life        // in the order in which they began
-	Commits  []Commit      // the first ones that advanced an offset
-	Rewinds  []Commit      `json:",omitempty"` // the first ones below an earlier one
-	Failures []Failure     // the first ones
-	Errors   []BrokerError `json:",omitempty"` // the first ones after the fault
+	Lives    []Life           // in the order in which they began
+	Commits  []Commit         // the first ones that advanced an offset
+	Rewinds  []Commit         `json:",omitempty"` // the first ones below an earlier one
+	Failures []Failure        // the first ones
+	Errors   []BrokerError    `json:",omitempty"` // the first ones after the fault
+	Rejected []RejectedCommit `json:",omitempty"` // the first ones
+	Expired  []ExpiredOffset  `json:",omitempty"` // the first ones
 	// CommitLag is the longest time from a fetch to its commit.
 	CommitLag time.Duration
 	Survivors []Survivor
 	Active    time.Time `json:"-"` // when a group or a transaction last changed
+	Advanced  time.Time `json:"-"` // when a life last made a call for a record for the first time
 }
 
 // UsesGroup reports whether the program has joined a consumer group, or has committed offsets for one.
@@ -84,6 +87,8 @@ type Life struct {
 type Member struct {
 	Group, ID string
 	Static    bool
+
+	RebalanceTimeout time.Duration `json:"-"` // after which Kafka removes it if it has not taken part in a rebalance
 }
 
 // A Position is how far one life has read a partition.

@@ -36,6 +36,8 @@ type Trace struct {
 	events   timeline
 	acts     []Act
 	streaks  map[Attempt]Streak
+	steps    map[step]bool             // see State.Advanced
+	expiring map[reader]int64          // the retention time of the last commit, if it had one
 	carries  func(*wire.Batch) Carries // see KeepActs
 
 	txnCommits []*exchange // the TxnOffsetCommit and EndTxn requests in flight, oldest first
@@ -67,6 +69,7 @@ func (t *Trace) Reset() {
 		t.state.Lives[i] = Life{Instance: l.Instance, Ended: l.Ended, Joining: l.Joining, InFlight: l.InFlight, Positions: map[Partition]Position{}}
 	}
 	t.acts, t.streaks = nil, map[Attempt]Streak{}
+	t.steps, t.expiring = map[step]bool{}, map[reader]int64{}
 	t.shares, t.waits = map[Partition]*shareProgress{}, map[Partition]commitWaits{}
 	t.pending, t.events = map[string]map[reader]int64{}, timeline{began: time.Now()}
 }

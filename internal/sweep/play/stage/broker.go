@@ -32,6 +32,7 @@ type Broker interface {
 	Faults() []fault.Status
 	Fired(rule string) (int, error)
 	WaitFired(ctx context.Context, rule string, n int) error
+	Groups(ctx context.Context) ([]kafkatest.Group, error)
 	Rebalance(group string) error
 	RemoveMembers(ctx context.Context, group string, members ...string) error
 	AbortTransaction(ctx context.Context, id string) error

@@ -174,6 +174,18 @@ func (k *Kafka) Rebalance() (groups []string) {
 	return groups
 }
 
+// GroupState returns the state of a group as Kafka names it, such as Stable, or "" if there is none.
+func (k *Kafka) GroupState(name string) string {
+	groups, err := k.Broker.Groups(k.status.Context())
+	k.status.Fail(err)
+	for _, g := range groups {
+		if g.Name == name {
+			return g.State
+		}
+	}
+	return ""
+}
+
 // RemoveMembers frees partitions at once, which Kafka would do after the session timeout.
 func (k *Kafka) RemoveMembers(members []trace.Member) {
 	for _, m := range members {

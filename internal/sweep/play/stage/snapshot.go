@@ -28,7 +28,7 @@ type Snapshot struct {
 
 	Taken    time.Time
 	Starting time.Time     // when an instance was last busy with its start
-	Worked   time.Time     // the last sign of work at the broker or in the outputs
+	Worked   time.Time     // the last sign of work at the broker, in the outputs, or in a call that names a new record
 	Active   time.Time     // the same, or a call to a dependency
 	Idle     time.Duration // since then; 0 while a request waits
 	Quiet    time.Duration // the part of Idle in which the effects are known not to have changed
@@ -116,6 +116,9 @@ func (v *Snapshot) followCalls(proxies []*Proxy, replaced int) {
 // lastWork returns the last sign of work at the broker and in the outputs.
 func (s *Stage) lastWork(state *trace.State) time.Time {
 	times := []time.Time{s.Input.FedAt(), s.Outputs.changed, state.Active, s.filter.lastBatch()}
+	if len(s.Input.Ends()) > 0 { // a consumer without commits may work on one Fetch for long
+		times = append(times, state.Advanced)
+	}
 	for _, in := range s.Instances {
 		_, changed, _ := in.Times()
 		times = append(times, changed, in.ready)

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-var stepNames = map[Step]string{Look: "look", Kill: "kill", Abort: "abort", Done: "done", Flush: "flush", Restart: "restart", GiveUp: "give up", Block: "block"}
+var stepNames = map[Step]string{Look: "look", Kill: "kill", Abort: "abort", Done: "done", Flush: "flush", Recheck: "recheck", Restart: "restart", GiveUp: "give up", Block: "block"}
 
 // decide lets a virtual clock run while a program is quiet, and returns the steps up to the first that stops it, such as: look at 1s, done at 1s.
 // A look shows the outputs of the situation, and an abort ends its transaction.
@@ -65,6 +65,7 @@ func TestNext(t *testing.T) {
 		mayAbort   = func(at *Situation) { at.MayAbort = true }
 		failed     = func(at *Situation) { at.HadFailure = true }
 		owing      = func(at *Situation) { at.Behind = 3 }
+		rejected   = func(at *Situation) { at.CannotCommit = true }
 		mayKill    = func(at *Situation) { at.MayKill = true }
 		short      = func(at *Situation) { at.OneShort = true }
 		awaited    = func(at *Situation) { at.Awaited = true }
@@ -80,6 +81,9 @@ func TestNext(t *testing.T) {
 		want string
 	}{
 		{"nothing is missing", fetched(SameOutputs, Whole), Pace{}, "look at 1s, done at 1s"},
+		{"the last commits are rejected", fetched(SameOutputs, Whole, rejected, owing), Pace{}, "look at 1s, recheck at 6s"},
+		{"a slow timer may repeat them", fetched(SameOutputs, Whole, rejected, owing), Pace{CommitLag: 30 * s}, "look at 1s, recheck at 45s"},
+		{"the run without faults leaves as much uncommitted", fetched(SameOutputs, Whole, rejected, owing), Pace{Behind: 3}, "look at 1s, done at 1s"},
 		{"the fault may still hit a commit", fetched(SameOutputs, Whole, early), Pace{}, "look at 1s, done at 3s"},
 		{"a committed record is missing", fetched(SameOutputs, Some, committed), Pace{}, "look at 1s, give up at 5s"},
 		{"the partitions of the second instance have not come back", fetched(SameOutputs, Some, committed, unassigned), Pace{}, "look at 1s, restart at 10s"},
