@@ -51,7 +51,7 @@ func TestRules(t *testing.T) {
 			design{Counts: true, Works: timedBatches, BatchSize: 4, FlushAfter: 4 * s, Startup: 36 * s, OnBad: stopsAtBad, Sink: toTable, Key: true, Graceful: true, Records: 15, Partitions: 3},
 			cell.Blocked, result.Passed, "blocks its partition"},
 		{"the second group has committed all while the first is still at work", "garbage",
-			design{Counts: true, Commits: never, Sink: toBalance, WorkTime: 300 * time.Millisecond, Graceful: true, AtLeastOnce: true, Records: 14, Partitions: 2}, cell.ExactlyOnce, result.Undecided, ""},
+			design{Counts: true, Commits: never, Sink: toBalance, WorkTime: 300 * time.Millisecond, Graceful: true, AtLeastOnce: true, Records: 14, Partitions: 2}, cell.ExactlyOnce, result.Passed, ""},
 		{"only the second group commits", "garbage", design{Counts: true, Commits: never, Latest: true, OnBad: stopsAtBad, Key: true}, cell.Undecided, result.Undecided, "never commits"},
 
 		{"a retry after 12 s", "STORE/before/cut/1", design{OnFailure: retriesLater, RetryAfter: 12 * s, Key: true}, cell.ExactlyOnce, result.Passed, ""},
