@@ -78,6 +78,12 @@ func TestCrashLose(t *testing.T) {
 		wantKeys(t, b, "0:o-0 1:o-1 2:o-2")
 		b.CheckExactlyOnce(t, "orders")
 	})
+	t.Run("the only broker stands for a cluster", func(t *testing.T) {
+		b := runUnchecked(t, fencepost.Topic("orders", 1), fencepost.Fault("crash lose 10ms after produce nth=2"))
+		produce(t, newClient(t, b, acks1...), 0, 3)
+		wantKeys(t, b, "0:o-0 1:o-2")
+		wantVerdict(t, b, "the leader crashed before a follower had the batch")
+	})
 	t.Run("without a follower", func(t *testing.T) {
 		b := runUnchecked(t, fencepost.Brokers(2), fencepost.Topic("orders", 1), fencepost.Fault("crash lose 10ms after produce"))
 		noError(t, b.StopBroker(2))
@@ -88,8 +94,8 @@ func TestCrashLose(t *testing.T) {
 	t.Run("invalid", func(t *testing.T) {
 		b := fencepost.RunT(t)
 		for rule, want := range map[string]string{
-			"crash lose after produce": "needs a second broker", "crash lose before produce": "crash lose before a request",
-			"crash lose after fetch": "no effect on fetch", "crash lose after produce offset=3": "never appended",
+			"crash lose before produce": "crash lose before a request",
+			"crash lose after fetch":    "no effect on fetch", "crash lose after produce offset=3": "never appended",
 		} {
 			if err := b.Fault(rule); err == nil || !strings.Contains(err.Error(), want) {
 				t.Errorf("%s: got %v, want %q", rule, err, want)

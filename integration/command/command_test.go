@@ -139,7 +139,7 @@ func TestCommandUsageError(t *testing.T) {
 		{"an address without a port", []string{"--listen", "127.0.0.1"}, `invalid address "127\.0\.0\.1": want HOST:PORT, such as 127\.0\.0\.1:9092`, tryHelp},
 		{"a port that cannot be", []string{"--listen", "127.0.0.1:99999"}, `cannot listen on 127\.0\.0\.1:99999: .*port.*`, tryPort},
 		{"a bad advertised address", []string{"--listen", "127.0.0.1:0=here"}, `invalid address "here": want HOST:PORT, such as 127\.0\.0\.1:9092`, tryHelp},
-		{"a bad verb", []string{"--fault", "disconect after produce"}, `fault "disconect after produce", column 1: unknown action "disconect": want drop, disconnect, error CODE, outage DURATION, lag DURATION, crash, move, kill, pause DURATION, throttle DURATION, delay DURATION, hold or observe; did you mean "disconnect"\?`, tryFault},
+		{"a bad verb", []string{"--fault", "disconect after produce"}, `fault "disconect after produce", column 1: unknown action "disconect": want drop, disconnect, error CODE, outage DURATION, lag DURATION, hide, crash, move, kill, pause DURATION, throttle DURATION, delay DURATION, hold or observe; did you mean "disconnect"\?`, tryFault},
 		{"a bad key", []string{"--fault", "drop after produce topics=orders"}, `fault "drop after produce topics=orders", column 20: .*"topics".*did you mean "topic"\?`, tryFault},
 		{"a fault twice by one name", []string{"--fault", "drop after produce name=a", "--fault", "drop before produce name=a"}, `fault .*: that name is taken by .*`, tryHelp},
 		{"a bad topic", []string{"--topic", "orders:many"}, `topic "orders:many": invalid number of partitions "many": .*such as orders:3`, tryHelp},

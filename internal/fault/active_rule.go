@@ -4,6 +4,7 @@ import (
 	"context"
 	"hash/fnv"
 	"math/rand/v2"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -32,6 +33,7 @@ type activeRule struct {
 
 	reaction Reaction
 	outage   atomic.Pointer[outage] // of a rule with the action Outage that has fired; it needs no lock
+	hiding   atomic.Pointer[hiding] // the same for the action Hide, until a Metadata response has lacked the topics
 
 	mismatches [matcherCount]mismatch // until the rule has fired
 }
@@ -111,7 +113,7 @@ func (a *activeRule) fire(targets []target) *firedRule {
 		f.hold = a.hold
 		f.hold.requests++
 	}
-	hitsPartitions := a.rule.Action == Error || a.rule.Action == Outage || a.rule.Action == Lag
+	hitsPartitions := slices.Contains([]Action{Error, Outage, Lag, Hide}, a.rule.Action)
 	if hitsPartitions && a.rule.isPartial() {
 		f.partitions = a.rule.matchingPartitions(targets)
 	}

@@ -20,6 +20,8 @@ func (p *parser) checkAllAPIs(t token) error {
 		want = "produce, or disconnect with for=DURATION"
 	case p.rule.Action == Lag:
 		want = "fetch, or delay DURATION"
+	case p.rule.Action == Hide:
+		want = "produce"
 	case p.rule.Lose:
 		return p.fail(t, "crash lose does not work with *", "produce, or crash without lose", "")
 	default:

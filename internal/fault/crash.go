@@ -103,10 +103,11 @@ func (r *Rule) firesAt() Phase {
 	return r.Phase
 }
 
-// loseError returns the error for a rule with the word lose, from that of Cluster.CheckMove.
+// loseError returns the error for a rule with the word lose, from that of Cluster.CheckMove. It is nil for a single broker, which stands
+// for a whole cluster.
 func loseError(err error) error {
 	if errors.Is(err, ErrOneBroker) {
-		return errors.New("crash lose needs a second broker, see --brokers")
+		return nil
 	}
 	return fmt.Errorf("crash lose is %w", cmp.Or(errors.Unwrap(err), err))
 }

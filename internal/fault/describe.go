@@ -108,6 +108,7 @@ func (r *Rule) describeAction() string {
 		Kill:       "kill the program and start it again: it does not know that " + handled,
 		Pause:      "pause the program for " + durationText(r.Pause) + ": it reads the response when it continues",
 		Move:       r.describeMove(),
+		Hide:       r.describeHiding(),
 		Throttle:   "send the response with throttle_time_ms=" + strconv.Itoa(int(throttleMillis(r.Throttle))) + " and handle no other request of the connection for " + durationText(r.Throttle),
 	}[r.Action]
 }

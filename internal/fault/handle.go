@@ -19,6 +19,15 @@ func (in *Injector) Handle(ctx context.Context, req *wire.Request) wire.Reply {
 	if rules == nil || req.Mode == wire.Internal {
 		return in.next.Handle(ctx, req)
 	}
+	reply := in.inject(ctx, req, rules)
+	if asked, ok := req.Body.(*kmsg.MetadataRequest); ok {
+		return reply.Then(func(reply wire.Reply) wire.Reply { return in.hideTopics(req, asked, reply) })
+	}
+	return reply
+}
+
+// inject applies the rules for the API of a request.
+func (in *Injector) inject(ctx context.Context, req *wire.Request, rules *ruleIndex) wire.Reply {
 	api := req.Body.Key()
 	if 0 <= api && int(api) < len(in.requests) {
 		in.requests[api].Add(1)
@@ -38,6 +47,9 @@ func (in *Injector) Handle(ctx context.Context, req *wire.Request) wire.Reply {
 func (in *Injector) injectBefore(ctx context.Context, req *wire.Request) wire.Reply {
 	in.observe(Before, req, nil)
 	f := in.fireInOutage(req)
+	if f == nil {
+		f = in.provokeRefresh(req)
+	}
 	if f == nil {
 		f = in.fire(Before, req, wire.Reply{})
 	}
@@ -110,6 +122,8 @@ func (in *Injector) injectAfter(ctx context.Context, req *wire.Request) wire.Rep
 		reply.Response = f.falseErrors(req, reply.Response)
 	case Pause:
 		in.Pause(f.rule.Pause)
+	case Hide:
+		beginHiding(req, f)
 	case Throttle:
 		in.throttle(ctx, req.Conn, f.rule.Throttle, &reply)
 	case Crash:

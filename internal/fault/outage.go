@@ -110,12 +110,17 @@ func (in *Injector) fireInOutage(req *wire.Request) *firedRule {
 				continue
 			}
 			if rejected := o.rejected(req); rejected != nil {
-				rule := &Rule{Action: Error, Phase: Before, Name: a.rule.Name}
-				return &firedRule{rule: rule, text: a.text, partitions: rejected, code: outageError}
+				return a.notLeaderOf(rejected)
 			}
 		}
 	}
 	return nil
+}
+
+// notLeaderOf returns the error with which a rule that has fired earlier rejects some batches.
+func (a *activeRule) notLeaderOf(partitions []wire.TopicPartition) *firedRule {
+	rule := &Rule{Action: Error, Phase: Before, Name: a.rule.Name}
+	return &firedRule{rule: rule, text: a.text, partitions: partitions, code: outageError}
 }
 
 // rejected returns the partitions of a request whose batches the outage rejects.

@@ -103,7 +103,7 @@ func (p *parser) fail(t token, problem, want, suggestion string) error {
 
 // actions parses everything before the phase.
 func (p *parser) actions() error {
-	if err := p.action("drop, disconnect, error CODE, outage DURATION, lag DURATION, crash, move, kill, pause DURATION, throttle DURATION, delay DURATION, hold or observe"); err != nil {
+	if err := p.action("drop, disconnect, error CODE, outage DURATION, lag DURATION, hide, crash, move, kill, pause DURATION, throttle DURATION, delay DURATION, hold or observe"); err != nil {
 		return err
 	}
 	for p.peek().kind == commaToken {
@@ -208,6 +208,8 @@ func (p *parser) phase() error {
 		return p.fail(t, "throttle before a request", "after, because a broker throttles a client with its response", After.String())
 	case phase == int(Before) && p.rule.Lose:
 		return p.fail(t, "crash lose before a request", "after produce, because the batch is acknowledged first", After.String())
+	case phase == int(Before) && p.rule.Action == Hide:
+		return p.fail(t, "hide before a request", "after produce, because the client has written to the topic first", After.String())
 	case phase == int(After) && p.rule.Action == Lag:
 		return p.fail(t, "lag after a request", "before, because the broker must not read the records", Before.String())
 	case phase >= 0:
@@ -249,6 +251,9 @@ func (p *parser) api() error {
 	}
 	if p.rule.Action == Outage && !isProduce(p.rule.API) {
 		return p.fail(t, "outage has no effect on "+p.rule.api(), "produce, or error CODE with for=DURATION", "")
+	}
+	if p.rule.Action == Hide && !isProduce(p.rule.API) {
+		return p.fail(t, "hide has no effect on "+p.rule.api(), "produce", "")
 	}
 	return p.checkLagAPI(t)
 }

@@ -32,8 +32,8 @@ func (in *Injector) MayPipeline(api int16, node int32, client string) bool {
 // canFireOn reports whether the rule can fire on requests of a client to a broker. It compares only the conditions
 // client and node, because the rest of a request is not known before it arrives.
 func (a *activeRule) canFireOn(sender *target) bool {
-	if a.outage.Load() != nil {
-		return true // the outage has to see each later batch
+	if a.outage.Load() != nil || a.hiding.Load() != nil {
+		return true // it has to see the later batches
 	}
 	isActive := !a.isSpent() || a.isLagging()
 	return isActive && a.rule.firstMismatch(sender) > clientMatcher

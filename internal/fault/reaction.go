@@ -14,6 +14,7 @@ type Reaction struct {
 	BeforeProduce    bool      // no Produce request had arrived by then
 	SentAgain        bool      // a retry of a batch has arrived since, or for another API a further request
 	Outlasted        *Retrying // nil unless a client has outlasted the rule's outage
+	AwaitsRefresh    bool      // the rule hides a topic, and no Metadata response has lacked it yet
 }
 
 // A Retrying is a client that was still retrying when an outage ended.
@@ -32,6 +33,7 @@ func (in *Injector) Reaction(nameOrRule string) (Reaction, error) {
 		return Reaction{}, err
 	}
 	r := a.reaction
+	r.AwaitsRefresh = a.hiding.Load() != nil
 	if o := a.outage.Load(); o != nil {
 		r.Outlasted = o.outlastedBy()
 	}

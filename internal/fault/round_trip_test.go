@@ -22,7 +22,7 @@ import (
 func anyRule() *rapid.Generator[Rule] {
 	return rapid.Custom(func(t *rapid.T) Rule {
 		r := Rule{
-			Action: rapid.SampledFrom([]Action{DelayOnly, Drop, Disconnect, Error, Throttle, Crash, Move, Kill, Pause, Outage, Lag, Observe}).Draw(t, "action"),
+			Action: rapid.SampledFrom([]Action{DelayOnly, Drop, Disconnect, Error, Throttle, Crash, Move, Kill, Pause, Outage, Lag, Observe, Hide}).Draw(t, "action"),
 			Phase:  rapid.SampledFrom([]Phase{Before, After}).Draw(t, "phase"),
 			API:    rapid.SampledFrom(wire.APIs()).Draw(t, "api").Key,
 			Nth:    1, Every: 1, Chance: 1,
@@ -52,6 +52,9 @@ func anyRule() *rapid.Generator[Rule] {
 		}
 		if r.Action == Outage {
 			r.API, r.Outage = int16(kmsg.Produce), time.Duration(rapid.Int64Range(1, int64(MaxDelay)).Draw(t, "outage"))
+		}
+		if r.Action == Hide {
+			r.API, r.Phase = int16(kmsg.Produce), After
 		}
 		if r.Action == Lag {
 			r.Delay, r.Phase, r.API = 0, Before, int16(kmsg.Fetch)

@@ -75,6 +75,8 @@ const (
 	Lag
 	// Observe only counts the matching requests, also those on which another rule fires.
 	Observe
+	// Hide lets the client's next Metadata response lack the topic of a Produce request, and provokes that Metadata request.
+	Hide
 )
 
 // These actions can come before another one.
@@ -83,7 +85,7 @@ const (
 	holdWord  = "hold"
 )
 
-var actionWords = []string{Drop: "drop", Disconnect: "disconnect", Error: "error", Throttle: "throttle", Crash: "crash", Move: "move", Kill: "kill", Pause: "pause", Outage: "outage", Lag: "lag", Observe: "observe"}
+var actionWords = []string{Drop: "drop", Disconnect: "disconnect", Error: "error", Throttle: "throttle", Crash: "crash", Move: "move", Kill: "kill", Pause: "pause", Outage: "outage", Lag: "lag", Observe: "observe", Hide: "hide"}
 
 // String returns the action as a rule spells it, "" for DelayOnly.
 func (a Action) String() string { return wordOrNumber(actionWords, int(a)) }

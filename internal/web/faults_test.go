@@ -150,7 +150,7 @@ func TestFaultErrors(t *testing.T) {
 		want   Error
 	}{
 		{"misspelled action", postFault("text/plain", "disconect after produce"), 400,
-			Error{Message: `unknown action "disconect"`, Want: "drop, disconnect, error CODE, outage DURATION, lag DURATION, crash, move, kill, pause DURATION, throttle DURATION, delay DURATION, hold or observe", Suggestion: "disconnect"}},
+			Error{Message: `unknown action "disconect"`, Want: "drop, disconnect, error CODE, outage DURATION, lag DURATION, hide, crash, move, kill, pause DURATION, throttle DURATION, delay DURATION, hold or observe", Suggestion: "disconnect"}},
 		{"taken name", postFault("text/plain", "drop after produce name=taken"), 409,
 			Error{Message: `fault "drop after produce name=taken": that name is taken by "drop after fetch name=taken"`, Want: "another name, or none"}},
 		{"one broker", postFault("text/plain", "move before produce"), 409,
