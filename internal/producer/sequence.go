@@ -27,6 +27,9 @@ func InRange(first, records, sequence int32) bool {
 	return wrap(sequence-first) < records
 }
 
+// Between returns how many sequences are between the end of a batch and a later sequence. It is 0 if the batch contains that sequence.
+func Between(first, records, sequence int32) int32 { return max(0, wrap(sequence-first)-records) }
+
 // IsAfter reports whether a sequence comes after another one, at most half of all sequences later.
 func IsAfter(sequence, earlier int32) bool {
 	return sequence != earlier && InRange(earlier, 1<<30, sequence)

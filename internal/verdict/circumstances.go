@@ -46,7 +46,7 @@ func (c circumstances) decidedBy(kind DoubtKind) string {
 		return "the program's own result"
 	case DoubtBeforeRestart:
 		return byPromise
-	case DoubtAborted, DoubtUnacknowledged:
+	case DoubtAborted, DoubtUnacknowledged, DoubtGap:
 		return byRecords(c.topic)
 	case DoubtReplaced:
 		return either(byRecords(c.topic), byIdentity(c.topic))

@@ -32,6 +32,8 @@ const (
 	DoubtUnacknowledged DoubtKind = check.DoubtUnacknowledged
 	// DoubtBeforeRestart records equal a record from before the broker's restart with --data.
 	DoubtBeforeRestart DoubtKind = check.DoubtBeforeRestart
+	// DoubtGap records got a sequence number in their client, and never arrived with it.
+	DoubtGap DoubtKind = check.DoubtGap
 )
 
 // A Doubt is a question that the facts leave open. It makes its topic Undecided, unless it is excused.
@@ -71,6 +73,8 @@ var doubtTexts = []struct {
 		"a consumer group skipped input by mistake", false},
 	{DoubtAborted, "record was", "records were", "aborted after an error, and no equal ones were committed later",
 		"aborted records were needed", false},
+	{DoubtGap, "record", "records", "got a sequence number and never arrived: given up in the client and lost, or sent again?",
+		"a record that never arrived was not sent again", false},
 	{DoubtReplaced, "record", "records", "failed, and a similar one is stored: the same record, or another?",
 		"a record that failed was not sent again", false},
 	{DoubtUnacknowledged, "", "", "with acks=0, records leave no trace that a client wrote to a connection as it ended",

@@ -26,6 +26,8 @@ const (
 	adviceOnWork = "look for a program that does its work twice, or that was started twice"
 	// adviceOnDelay is what to do if a delayed EndTxn request ended the next transaction.
 	adviceOnDelay = "use a client with transaction version 2 (KIP-890)"
+	// adviceOnMetadata is what to do if a client forgets a partition that Metadata briefly lacks.
+	adviceOnMetadata = "upgrade the client library: it has to keep its sequence numbers while Metadata lacks a topic, as librdkafka does since 1.9.0"
 	// adviceOnElection is what to do if an unclean election lost records.
 	adviceOnElection = "set unclean.leader.election.enable=false, or use acks=all with min.insync.replicas=2"
 )
@@ -151,11 +153,22 @@ func (p *problem) falselyAcknowledged(last *attempt, severalPartitions bool) (ho
 	case last.There:
 		return ", and the commit too, but the log has no commit marker for " + at, "find out what responds in place of the broker"
 	}
+	how = fmt.Sprintf(" as %s, where %s stored under the same sequence number", at, choose(p.records, "another record is", "other records are"))
+	if e := last.AfterMetadata(); e != nil {
+		return how + ": the client began its sequence numbers again after " + describeMetadata(e), adviceOnMetadata
+	}
 	advice = "wait for each send before the next one, and create a new producer after an error: this client uses a sequence number twice"
 	if severalPartitions && last.send.Key == 0 {
 		advice += "; also " + adviceOnPartitions
 	}
-	return fmt.Sprintf(" as %s, where %s stored under the same sequence number", at, choose(p.records, "another record is", "other records are")), advice
+	return how, advice
+}
+
+func describeMetadata(e *facts.MetadataError) string {
+	if e.Code == 0 {
+		return "a Metadata response lacked the topic"
+	}
+	return "a Metadata response had " + wire.ErrorText(e.Code) + " for the topic"
 }
 
 // what names the records.

@@ -258,6 +258,9 @@ func (p *problem) cause() (rule string) {
 			onStored = cmp.Or(c.cause(), onStored)
 		}
 	}
+	if e := p.copies[len(p.copies)-1].AfterMetadata(); e != nil && p.kind == FalselyAcknowledged {
+		return e.Rule
+	}
 	if p.kind.duplicates() {
 		first, before := p.repeated(), ""
 		for i := first; i < len(p.copies)-1; i++ {

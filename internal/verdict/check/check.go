@@ -73,6 +73,7 @@ const (
 	DoubtPassed         = "passed"
 	DoubtUnacknowledged = "acks_0"
 	DoubtBeforeRestart  = "before_restart"
+	DoubtGap            = "sequence_gap"
 )
 
 // A Result is what Check found.
@@ -184,6 +185,8 @@ type batch struct {
 	rule     string         // that fired on an earlier delivery with its offset
 	overtook *batch         // of the same client without idempotence, whose connection was closed and which was not sent again yet
 	behind   *batch         // that failed while this one was on its way, see findBehind
+
+	afterMetadata *facts.MetadataError // see findRestartedSequences
 
 	reconnected bool // it was lost, and so was a batch on an earlier connection of its client
 }

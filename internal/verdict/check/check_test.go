@@ -40,6 +40,20 @@ var producerExamples = []example{
 		first.Records = newStory().send("b").Records
 		s.retry(first)
 	}},
+	{"a gap in the sequence numbers", "doubt 2 sequence_gap", func(s *story) { s.idempotent(); s.send("a b"); s.skip(2) }},
+	{"a gap, and the right count", "", func(s *story) { s.idempotent(); s.send("a"); s.skip(1); s.send("b"); s.expect(3) }},
+	{"a gap at the first record", "doubt 1 sequence_gap", func(s *story) { s.idempotent(); s.NewProducers = map[int64]bool{0: true}; s.skip(1) }},
+	{"a producer from before the history", "", func(s *story) { s.idempotent(); s.skip(100) }},
+	{"out of order behind a rejected batch", "1 missing", func(s *story) { s.idempotent(); s.send("a"); s.send("b", before, failed(invalidRecord)); s.skip(0) }},
+	{"a batch overtakes another", "", func(s *story) {
+		s.idempotent()
+		s.send("a")
+		s.sequence = 2
+		early := s.send("c", before, failed(outOfOrder))
+		s.sequence = 1
+		s.send("b")
+		s.retry(early)
+	}},
 	{"three ticks, one rejected and retried", "doubt 2 equal_records, doubt 1 replaced", func(s *story) {
 		s.send("tick")
 		s.retry(s.send("tick", before, failed(notLeader)))

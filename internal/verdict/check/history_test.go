@@ -20,6 +20,7 @@ var (
 
 const (
 	notLeader     = 6
+	outOfOrder    = 45
 	invalidRecord = 87
 )
 
@@ -113,6 +114,15 @@ func (s *story) retry(d facts.Delivery, outcomes ...outcome) facts.Delivery {
 	}
 	s.Deliveries = append(s.Deliveries, d)
 	return d
+}
+
+// skip writes a record after some whose sequence numbers never arrive. The broker rejects it, and the client begins a new epoch.
+func (s *story) skip(sequences int32) {
+	s.sequence += sequences
+	d := s.send("z", before, failed(outOfOrder))
+	s.producer.Epoch++
+	d.Producer, d.Sequence, s.sequence = s.producer, 0, 1
+	s.retry(d)
 }
 
 func (s *story) begin() {

@@ -39,6 +39,7 @@ func (parent *checker) checkTopic(t *Topic, batches []*batch) {
 	c := &topicChecker{checker: parent, Topic: t, batches: batches}
 	c.findInLog()
 	c.findTrouble()
+	c.findRestartedSequences()
 	all := c.classes()
 	classes, matched := make([]class, 0, len(all)), make([]Intent, 0, len(all))
 	for _, sends := range all {
@@ -62,6 +63,7 @@ func (parent *checker) checkTopic(t *Topic, batches []*batch) {
 		c.checkClass(k)
 	}
 	c.checkOrder(matched)
+	c.checkGaps()
 	if !c.FirstFault.IsZero() && slices.ContainsFunc(batches, func(b *batch) bool { return b.Response == facts.NotRequested }) {
 		c.doubt(DoubtUnacknowledged, 0, nil)
 	}

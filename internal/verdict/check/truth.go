@@ -33,6 +33,7 @@ func (c *checker) checkTruth() {
 			}
 			t.acceptCount()
 		case have-t.extra == want: // the findings explain it
+			delete(t.Doubts, DoubtGap)
 		case have < want && !c.Ended:
 			t.Pending += want - have
 		default:
@@ -69,14 +70,15 @@ func (c *checker) checkScans() {
 
 // onlyGuessed reports whether a topic has nothing but guessed duplicates, and nothing shows a record whose place they may have taken.
 func (c *checker) onlyGuessed(t *Topic) bool {
-	return t.Pending == 0 && len(t.Lost) == 0 && t.Doubts[DoubtReplaced] == nil && t.Doubts[DoubtAborted] == nil && t.Doubts[DoubtUnacknowledged] == nil &&
+	mayLack := slices.ContainsFunc([]string{DoubtReplaced, DoubtAborted, DoubtUnacknowledged, DoubtGap}, func(kind string) bool { return t.Doubts[kind] != nil })
+	return t.Pending == 0 && len(t.Lost) == 0 && !mayLack &&
 		!slices.ContainsFunc(t.Findings, func(f Finding) bool { return f.Kind != ProbablyDuplicated || !f.Guess }) &&
 		!slices.ContainsFunc(c.result.Groups, func(g *Group) bool { return g.Lag+g.Passed+len(g.Skips) > 0 })
 }
 
 // acceptCount clears what the right number of records decides.
 func (t *Topic) acceptCount() {
-	for _, kind := range []string{DoubtEqual, DoubtReplaced, DoubtAborted, DoubtWaited, DoubtUnacknowledged} {
+	for _, kind := range []string{DoubtEqual, DoubtReplaced, DoubtAborted, DoubtWaited, DoubtUnacknowledged, DoubtGap} {
 		delete(t.Doubts, kind)
 	}
 	if t.onPurpose {

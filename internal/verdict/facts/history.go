@@ -22,6 +22,9 @@ type History struct {
 	Ambiguous map[Input]bool
 	// EqualToEarlier has the stored records that equal one from before the start of the broker.
 	EqualToEarlier []EqualToEarlier
+	// NewProducers has the producer ids that were given out since the history began, without a transactional id.
+	NewProducers   map[int64]bool
+	MetadataErrors []MetadataError // the oldest first
 
 	Began      time.Time
 	Resumed    bool      // the broker began with records from before its start
@@ -46,6 +49,14 @@ type EqualToEarlier struct {
 type Place struct {
 	Partition
 	Offset int64
+}
+
+// A MetadataError is a topic that a Metadata response lacked because of a fault rule.
+type MetadataError struct {
+	Topic, Client string
+	At            time.Time
+	Code          int16 // 0 if the response had no entry with the topic's name
+	Rule          string
 }
 
 // A Crash is the end of a broker, with the fault rule or the command that caused it.

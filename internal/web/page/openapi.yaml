@@ -255,14 +255,14 @@ paths:
                 misspelled:
                   value:
                     error: unknown action "disconect"
-                    want: drop, disconnect, error CODE, outage DURATION, lag DURATION, crash, move, kill, pause DURATION, throttle DURATION, delay DURATION, hold or observe
+                    want: drop, disconnect, error CODE, outage DURATION, lag DURATION, hide, crash, move, kill, pause DURATION, throttle DURATION, delay DURATION, hold or observe
                     suggestion: disconnect
                     syntax:
                       rule: disconect after produce
                       word: disconect
                       offset: 0
                       problem: unknown action "disconect"
-                      want: drop, disconnect, error CODE, outage DURATION, lag DURATION, crash, move, kill, pause DURATION, throttle DURATION, delay DURATION, hold or observe
+                      want: drop, disconnect, error CODE, outage DURATION, lag DURATION, hide, crash, move, kill, pause DURATION, throttle DURATION, delay DURATION, hold or observe
                       suggestion: disconnect
         "409":
           description: Another rule has this name, or there are too many rules.
@@ -1013,7 +1013,7 @@ components:
       type: object
       required: [kind, records, text, decided_by]
       properties:
-        kind: {type: string, enum: [equal_records, replaced, aborted, waited, unheard, read_again, passed, acks_0, before_restart]}
+        kind: {type: string, enum: [equal_records, replaced, aborted, waited, unheard, read_again, passed, acks_0, before_restart, sequence_gap]}
         records: {type: integer, minimum: 0}
         text: {type: string, description: What would make exactly_once untrue.}
         decided_by: {type: string, description: What would answer the question.}
