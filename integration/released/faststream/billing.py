@@ -7,7 +7,7 @@ from typing import Any
 from faststream import AckPolicy, FastStream
 from faststream.kafka import KafkaBroker
 
-broker = KafkaBroker(os.environ["KAFKA_BOOTSTRAP_SERVERS"].split(","))
+broker = KafkaBroker(os.environ["KAFKA_BOOTSTRAP_SERVERS"].split(","), acks="all")
 
 
 # The default policy commits on a timer, whatever the handler does. This one reads the order again after an error.
