@@ -14,7 +14,7 @@ import (
 // judge describes the outcome of a cell, and reports whether it fails the test, as an undecided cell does.
 func (r *result) judge(c cell.Cell, s *settings) (report string, fails bool) {
 	end := ended.End{
-		Hung: r.hung, Reached: !r.reaction.FiredAt.IsZero(),
+		Hung: r.hung, Reached: !r.reaction.FiredAt.IsZero() && !r.reaction.AwaitsRefresh,
 		BeforeProduce: r.reaction.BeforeProduce, SentAgain: r.reaction.SentAgain, Waited: r.returnedAt.Sub(r.reaction.FiredAt),
 	}
 	v := r.verdict
@@ -80,6 +80,9 @@ func (r *result) explain(c cell.Cell, d ended.Decision, v *verdict.Report) []str
 	lines := []string{strings.TrimSpace(verdict.InGo(*v, r.api).String())}
 	if d.Breaks && ended.IsCombined(c) && ended.IsLoss(d.Outcome, v) {
 		lines = append(lines, fmt.Sprintf(adviceOnKeeping, r.api, ended.AllowKeeping(c, d.Outcome)))
+	}
+	if allowance, condition, ok := ended.AllowChoice(c, d.Outcome); ok && d.Breaks {
+		lines = append(lines, fmt.Sprintf("%s, add %s.SweepAllow(%q)", condition, r.api, allowance))
 	}
 	return lines
 }

@@ -7,9 +7,12 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
 	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+	"github.com/twmb/franz-go/pkg/kversion"
 )
 
 type (
@@ -237,17 +240,51 @@ func heartbeats(ctx context.Context, b *kafkatest.Broker) error {
 }
 
 // withAudit writes three orders correctly, and then one record to another topic.
-func withAudit(send sender) producer {
+func withAudit(send sender, options ...kgo.Opt) producer {
 	return func(ctx context.Context, b *kafkatest.Broker) error {
 		if err := threeOrders(sendOnce, givesUp)(ctx, b); err != nil {
 			return err
 		}
-		client, err := newClient(b, kgo.Dialer(b.Dial), givesUp, kgo.DefaultProduceTopic("wide"), kgo.RecordPartitioner(kgo.ManualPartitioner()))
+		client, err := newClient(b, append(options, kgo.Dialer(b.Dial), givesUp, kgo.DefaultProduceTopic("wide"), kgo.RecordPartitioner(kgo.ManualPartitioner()))...)
 		if err != nil {
 			return err
 		}
 		defer client.Close()
 		return send(ctx, client, "3 orders placed")
+	}
+}
+
+// forgetsSequences is a client of its own that asks for Metadata before each batch. If forgets is set, it begins its sequence numbers
+// again when the topic is unknown.
+func forgetsSequences(forgets bool) producer {
+	return func(ctx context.Context, b *kafkatest.Broker) error {
+		client, err := newClient(b, kgo.Dialer(b.Dial), kgo.MaxVersions(kversion.V3_0_0()))
+		if err != nil {
+			return err
+		}
+		defer client.Close()
+		leader := client.SeedBrokers()[0]
+		id, err := kmsg.NewPtrInitProducerIDRequest().RequestWith(ctx, leader)
+		if err != nil {
+			return err
+		}
+		sequence := int32(0)
+		for n := range 3 {
+			known, err := (&kmsg.MetadataRequest{Topics: []kmsg.MetadataRequestTopic{{Topic: new("orders")}}}).RequestWith(ctx, leader)
+			if err != nil {
+				return err
+			}
+			if known.Topics[0].ErrorCode != 0 && forgets {
+				sequence = 0
+			}
+			batch := fixture.NewBatch(fixture.Values(fmt.Sprint("order ", n)), fixture.WithProducer(id.ProducerID, id.ProducerEpoch, sequence))
+			req := &kmsg.ProduceRequest{Topics: []kmsg.ProduceRequestTopic{{Topic: "orders", Partitions: []kmsg.ProduceRequestTopicPartition{{Records: batch}}}}}
+			if _, err := req.RequestWith(ctx, leader); err != nil {
+				return err
+			}
+			sequence++
+		}
+		return nil
 	}
 }
 

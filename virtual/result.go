@@ -104,7 +104,7 @@ func (r *result) ending() string {
 func (r *result) topics() (all []ended.Topic) {
 	for _, name := range slices.Sorted(maps.Keys(r.workload.Records)) {
 		if r.workload.Records[name] > 0 {
-			all = append(all, ended.Topic{Name: name, Pattern: name})
+			all = append(all, ended.Topic{Name: name, Pattern: name, Batches: r.writes[name].Batches, Acks1: r.writes[name].Acks1})
 		}
 	}
 	return all
@@ -122,4 +122,8 @@ func (r *result) sharedPartition() ended.SharedPartition {
 
 func (r *result) hasWeakAcks() bool {
 	return slices.ContainsFunc(slices.Collect(maps.Values(r.writes)), func(w count.Writes) bool { return w.WeakAcks })
+}
+
+func (r *result) hasAcks1() bool {
+	return slices.ContainsFunc(r.topics(), func(t ended.Topic) bool { return t.Acks1 })
 }

@@ -59,7 +59,7 @@ func Sweep(t *testing.T, produce func(ctx context.Context, b *kafkatest.Broker) 
 	}
 
 	cells, notes := config.Select(ended.AllCells(base.workload, base.sharedPartition(), base.topics(), config.Lengths))
-	if base.hasWeakAcks() && !ended.CanLose(base.workload) {
+	if base.hasWeakAcks() && !ended.CanLose(base.workload, base.hasAcks1()) {
 		notes = append(notes, fmt.Sprintf("not tried: a crash of the leader, which loses records because the client lacks acks=all; add %s.Brokers(3)", base.api))
 	}
 	for _, note := range notes {

@@ -14,11 +14,13 @@ import (
 )
 
 var (
-	strict     = []kafkatest.Option{kafkatest.Strict()}
-	wide       = []kafkatest.Option{kafkatest.Topic("wide", 2)}
-	longOutage = []string{"long-outage"}
-	lostAck    = []string{"produce/after/disconnect/first"}
-	duplicates = threeOrders(sendOnce, kgo.DisableIdempotentWrite())
+	strict         = []kafkatest.Option{kafkatest.Strict()}
+	wide           = []kafkatest.Option{kafkatest.Topic("wide", 2)}
+	longOutage     = []string{"long-outage"}
+	lostAck        = []string{"produce/after/disconnect/first"}
+	acks1          = []kgo.Opt{kgo.DisableIdempotentWrite(), kgo.RequiredAcks(kgo.LeaderAck())}
+	lose, metadata = []string{"lose"}, []string{"metadata"}
+	duplicates     = threeOrders(sendOnce, kgo.DisableIdempotentWrite())
 )
 
 var sweeps = map[string]struct {
@@ -94,6 +96,24 @@ var sweeps = map[string]struct {
 		want: []string{"the delay has caused no retry (use kafkatest.SweepDelay(25*time.Second))"},
 	},
 	"the advised delay": {produce: threeOrders(sendOnce), only: []string{"delay"}, option: kafkatest.SweepDelay(25 * time.Second), passes: true, not: []string{"not tried"}},
+
+	"acks=1":                   {produce: threeOrders(sendOnce, acks1...), only: lose, want: []string{"falsely acknowledged: ", "use acks=all", `kafkatest.SweepAllow("lose")`}},
+	"acks=1, allowed":          {produce: threeOrders(sendOnce, acks1...), only: lose, option: kafkatest.SweepAllow("lose"), passes: true},
+	"acks=1 in a second topic": {produce: withAudit(sendOnce, acks1...), broker: wide, only: lose, want: []string{`falsely acknowledged: with the fault "crash lose 500ms after produce topic=wide`}},
+	"acks=all":                 {produce: duplicates, only: lose, want: []string{`SweepOnly("lose") matches no cell`}},
+
+	"forgets its sequence numbers": {produce: forgetsSequences(true), only: metadata, want: []string{
+		"falsely acknowledged: ", "after a Metadata response had UNKNOWN_TOPIC_OR_PARTITION", "upgrade the client library",
+	}},
+	"forgets them, fatal allowed":        {produce: forgetsSequences(true), only: metadata, option: kafkatest.SweepAllow("fatal"), want: []string{"falsely acknowledged: "}},
+	"keeps its sequence numbers":         {produce: forgetsSequences(false), only: metadata, passes: true, want: []string{`exactly once: with the fault "hide after produce`}},
+	"drops a record of an unknown topic": {produce: threeOrders(ignoreError, kgo.UnknownTopicRetries(0)), only: metadata, want: []string{"missing: "}},
+	"drops it, fatal allowed":            {produce: threeOrders(ignoreError, kgo.UnknownTopicRetries(0)), only: metadata, option: kafkatest.SweepAllow("fatal=missing"), passes: true},
+
+	"ignores an error in a second topic": {produce: withAudit(ignoreError), broker: wide, only: []string{"produce/before/fatal"}, want: []string{
+		`missing: with the fault "error INVALID_RECORD before produce topic=wide`, `kafkatest.SweepAllow("produce/before/fatal/first-in-wide")`,
+	}},
+	"checks its second topic": {produce: withAudit(sendOnce), broker: wide, only: []string{"produce/before/fatal"}, passes: true, want: []string{"fatal/first-in-wide"}},
 
 	"a loop in a second topic": {produce: withAudit(inLoop(sendOnce)), broker: wide, only: longOutage, want: []string{`duplicated: with the fault "outage 10m0s after produce topic=wide`}},
 	"a second topic, allowed": {

@@ -151,6 +151,7 @@ func testApplicationWithCounter(t *testing.T, server sqlServer) {
 func TestApplicationWithAcks1(t *testing.T) {
 	tier.Need(t, tier.Full)
 	t.Parallel()
+	wantFinding(t, sweepCommand(t, nil, []string{"--only", "lose"}, forwarding.args(t, nil, "acks-1")), cell.Lost, "got 202", "use acks=all", "--allow lose")
 	flags := []string{"--brokers", "3", "--only", "lose"}
 	wantFinding(t, sweepCommand(t, nil, flags, forwarding.args(t, nil, "acks-1")), cell.Lost, "got 202", "use acks=all")
 	wantExactlyOnce(t, sweepCommand(t, nil, flags, forwarding.args(t, nil, "")))

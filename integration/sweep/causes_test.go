@@ -23,6 +23,14 @@ func TestDependencyCauses(t *testing.T) {
 		r := sweepCommand(t, nil, append([]string{"--topic", "invoices", "--only", "produce/after/disconnect/first"}, input...), service(t, "relay", "acks-1"))
 		wantFinding(t, r, cell.Duplicated, "after an error or a lost response", "remove kgo.DisableIdempotentWrite and kgo.RequiredAcks")
 	})
+	t.Run("acks=1 and one broker", func(t *testing.T) {
+		t.Parallel()
+		flags := append([]string{"--topic", "invoices", "--expect", "at-least-once", "--only", "lose"}, input...)
+		wantFinding(t, sweepCommand(t, nil, flags, service(t, "relay", "acks-1")), cell.Lost, "before a follower had it", "use acks=all", "--allow lose")
+		if r := sweepCommand(t, nil, append(flags, "--allow", "lose"), service(t, "relay", "acks-1")); !r.Passed() {
+			t.Error("the sweep fails with --allow lose")
+		}
+	})
 	t.Run("a paused instance", func(t *testing.T) {
 		tier.Need(t, tier.Full)
 		t.Parallel()

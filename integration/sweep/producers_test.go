@@ -39,7 +39,7 @@ func sweep(t *testing.T, idempotent string) (code int, cells []sweepCell, keys m
 	} else {
 		args = append(args, "--parallel", "4", "--upstream-config", filepath.Join(kafka, "plaintext.properties"))
 		args = append(args, "--topic", "orders-{run}:3") // a cluster may reject the write that creates a topic, and a fault would be spent on that
-		for _, fault := range []string{"disconnect", "drop", "retriable", "fatal", "delay", "outage", "long-outage"} {
+		for _, fault := range []string{"disconnect", "drop", "retriable", "fatal", "delay", "outage", "long-outage", "metadata"} {
 			args = append(args, "--only", fault) // the cells of one broker
 		}
 	}
@@ -95,8 +95,8 @@ func TestSweepCommand(t *testing.T) {
 		broken     bool
 		cells      int
 	}{
-		{"true", false, 53},
-		{"false", true, 43},
+		{"true", false, 54},
+		{"false", true, 44},
 	} {
 		t.Run("idempotent="+c.idempotent, func(t *testing.T) {
 			if os.Getenv("FENCEPOST_GATEWAY") == "" { // a real cluster would be too slow for the client's timeout

@@ -11,6 +11,7 @@ const (
 	Lose       = "lose"
 	Move       = "move"
 	Outage     = "outage"
+	Metadata   = "metadata"
 
 	OnePartition = "one-partition"
 )

@@ -62,9 +62,31 @@ func AllowancesOf(c cell.Cell, allowed []Selector, skipped []string) []Selector 
 		if MatchesPart(c, a.Pattern) || matchesFailedSend(c, a.Pattern) {
 			all = append(all, Selector{"*", a.Outcome})
 		}
+		if matchesUnknownTopic(c, a.Pattern) {
+			all = append(all, lossesAmong(a)...)
+		}
 	}
-	if slices.ContainsFunc(skipped, func(pattern string) bool { return matchesFailedSend(c, pattern) }) {
+	if slices.ContainsFunc(skipped, func(pattern string) bool { return matchesFailedSend(c, pattern) || matchesUnknownTopic(c, pattern) }) {
 		all = append(all, Selector{"*", cell.Missing}, Selector{"*", cell.Lost})
+	}
+	return all
+}
+
+// matchesUnknownTopic reports whether a pattern matches a cell whose send fails like one in the cell metadata. Some clients fail a send
+// at once if Metadata lacks its topic, and others give up while their batches are rejected.
+func matchesUnknownTopic(c cell.Cell, pattern string) bool {
+	if c.Fault != cell.Metadata {
+		return false
+	}
+	return matchesProduce(pattern, cell.Before, cell.Fatal) || matchesProduce(pattern, cell.Before, cell.Outage)
+}
+
+// lossesAmong returns the outcomes of a send that has failed, as far as a selector has them, for any cell.
+func lossesAmong(s Selector) (all []Selector) {
+	for _, loss := range []cell.Outcome{cell.Missing, cell.Lost, cell.WrongCount} {
+		if s.Outcome == "" || s.Outcome == loss {
+			all = append(all, Selector{"*", loss})
+		}
 	}
 	return all
 }

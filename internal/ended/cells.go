@@ -42,12 +42,6 @@ const (
 
 const CrashAction = "crash " + shortCrash
 
-// LoseAction loses a batch that was acknowledged with acks=1.
-const LoseAction = "crash lose " + shortCrash
-
-// CanLose reports whether LoseAction is possible.
-func CanLose(w Workload) bool { return w.Produces > 0 && w.Brokers > 1 && !w.Upstream }
-
 // ClusterFaults returns the faults that need several brokers. In a real cluster no leader can be moved.
 func ClusterFaults(w Workload, l Lengths) (kinds []FaultKind) {
 	if w.Brokers > 1 {
@@ -88,16 +82,13 @@ func StrictCells(w Workload, l Lengths) (cells []cell.Cell) {
 	return append(cells, w.commitCells(ClusterFaults(w, l))...)
 }
 
-// LenientCells returns the cells that break only for a lost or duplicated record: an outage, a batch that is lost with its leader, and
-// faults on OffsetCommit and EndTxn that need no second broker.
-func LenientCells(w Workload, l Lengths) (cells []cell.Cell) {
+// LenientCells returns the cells that break only for a lost or duplicated record: an outage, a batch that is lost with its leader,
+// a topic that Metadata lacks, and faults on OffsetCommit and EndTxn that need no second broker.
+func LenientCells(w Workload, topics []Topic, l Lengths) (cells []cell.Cell) {
 	if w.Produces > 0 {
 		cells = append(cells, cell.New("produce", cell.Before, cell.Outage, cell.First, OutageAction+" before produce"+OutageLength))
 	}
-	if CanLose(w) {
-		cells = append(cells, cell.New("produce", cell.After, cell.Lose, cell.First, "crash lose "+l.down(w)+" after produce attempt=1"))
-	}
-	return append(cells, w.commitCells([]FaultKind{disconnect, retriable})...)
+	return slices.Concat(cells, loseCells(w, topics, l), metadataCells(topics), w.commitCells([]FaultKind{disconnect, retriable}))
 }
 
 // LateCommitCells returns the lenient cells in which a transaction is committed, and the response comes late. They find a program that takes
@@ -109,7 +100,7 @@ func LateCommitCells(w Workload, delay time.Duration) []cell.Cell {
 // IsLenient reports whether the cell is one of LenientCells, LateCommitCells or OnePartitionCells, or is combined.
 func IsLenient(c cell.Cell) bool {
 	switch c.Fault {
-	case cell.Outage, cell.Lose, cell.OnePartition, cell.LongOutage, cell.OnePartitionFatal:
+	case cell.Outage, cell.Lose, cell.Metadata, cell.OnePartition, cell.LongOutage, cell.OnePartitionFatal:
 		return true
 	case cell.Disconnect, cell.Retriable, cell.Delay:
 		return c.API == "offset_commit" || c.API == "end_txn"
@@ -136,18 +127,19 @@ func coordinatorCells(api, phase string, f FaultKind, requests int) (cells []cel
 // PossibleCells returns the cells of a program that ends and sends everything several times.
 func PossibleCells(brokers int, upstream bool) []cell.Cell {
 	w := Workload{Produces: 3, Inits: 3, HandledProduces: 3, HandledInits: 3, Commits: 3, TxnEnds: 3, Brokers: brokers, Upstream: upstream}
-	return slices.Concat(singleFaultCells(w, Lengths{Delay: time.Second}), possibleCombinedCells())
+	return slices.Concat(singleFaultCells(w, []Topic{{Batches: 3, Acks1: true}}, Lengths{Delay: time.Second}), possibleCombinedCells())
 }
 
-func singleFaultCells(w Workload, l Lengths) []cell.Cell {
-	return slices.Concat(StrictCells(w, l), LenientCells(w, l), LateCommitCells(w, l.Delay))
+func singleFaultCells(w Workload, topics []Topic, l Lengths) []cell.Cell {
+	return slices.Concat(StrictCells(w, l), LenientCells(w, topics, l), LateCommitCells(w, l.Delay))
 }
 
 // AllCells returns all cells of a program that ends and writes to some topics.
 func AllCells(w Workload, shared SharedPartition, topics []Topic, l Lengths) []cell.Cell {
 	return slices.Concat(
-		singleFaultCells(w, l), OnePartitionCells(shared),
-		longOutageCells(w, l.longOutage()), topicOutageCells(topics, l.longOutage()), shared.cells(cell.OnePartitionFatal, FatalError))
+		singleFaultCells(w, topics, l), inEachTopic(topics, cell.Before, cell.Fatal, FatalError.Produce), OnePartitionCells(shared),
+		longOutageCells(w, l.longOutage()), inEachTopic(topics, cell.After, cell.LongOutage, "outage "+l.longOutage().String()),
+		shared.cells(cell.OnePartitionFatal, FatalError))
 }
 
 // A SharedPartition is a partition whose batch has shared a Produce with other batches. The zero value is none.

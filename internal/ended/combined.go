@@ -34,27 +34,6 @@ func longOutageCells(w Workload, length time.Duration) (cells []cell.Cell) {
 	return cells
 }
 
-// A Topic is one that a program writes to.
-type Topic struct {
-	Name    string // for a cell
-	Pattern string // for a fault rule; it differs if the topic has another name in each run
-}
-
-// maxFurtherTopics is the number of topics beyond one that get a long outage of their own.
-const maxFurtherTopics = 10
-
-// topicOutageCells returns a long outage for each of several topics, because only the code for one may have a loop around the client.
-// No topic is left to the usual cell, because the topic of the second Produce may differ from run to run.
-func topicOutageCells(topics []Topic, length time.Duration) (cells []cell.Cell) {
-	if len(topics) < 2 {
-		return nil
-	}
-	for _, t := range topics[:min(len(topics), 1+maxFurtherTopics)] {
-		cells = append(cells, cell.New("produce", cell.After, cell.LongOutage, cell.FirstIn+t.Name, fmt.Sprintf("outage %s after produce topic=%s attempt=1", length, t.Pattern)))
-	}
-	return cells
-}
-
 // TopicOutages is the pattern of the long outages for single topics.
 const TopicOutages = "produce/after/" + cell.LongOutage + "/" + cell.FirstIn + "*"
 

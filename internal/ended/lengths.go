@@ -49,6 +49,9 @@ func (l Lengths) down(w Workload) string {
 	if l.Outage == 0 {
 		return shortCrash
 	}
+	if w.Brokers <= 1 {
+		return shortCrash
+	}
 	if w.Upstream { // a real cluster does not notice the crash, so no other broker would take over
 		return shortCrash
 	}

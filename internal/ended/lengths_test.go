@@ -13,7 +13,7 @@ func TestOutageSetsSingleCrashes(t *testing.T) {
 	w := Workload{Produces: 3, HandledProduces: 3, Inits: 1, HandledInits: 1, Brokers: 3}
 	l := Lengths{Delay: time.Second, Outage: 7 * time.Minute, DefaultOutage: RealOutage}
 	long := map[string]int{}
-	for _, c := range AllCells(w, SharedPartition{}, []Topic{{"a", "a"}, {"b", "b"}}, l) {
+	for _, c := range AllCells(w, SharedPartition{}, []Topic{{Name: "a", Pattern: "a"}, {Name: "b", Pattern: "b"}}, l) {
 		isLong := strings.Contains(c.Rule, " 7m0s ")
 		if isLong {
 			long[c.Fault]++

@@ -45,7 +45,7 @@ func TestCells(t *testing.T) {
 		}
 	}
 	w := ended.Workload{Produces: 3, Inits: 1, HandledProduces: 3, HandledInits: 1, Commits: 3, TxnEnds: 3, Brokers: 3}
-	if slices.ContainsFunc(ended.StrictCells(w, ended.Lengths{Delay: time.Second}), ended.IsLenient) || slices.ContainsFunc(append(ended.LenientCells(w, ended.Lengths{}), ended.LateCommitCells(w, time.Second)...), func(c cell.Cell) bool { return !ended.IsLenient(c) }) {
+	if slices.ContainsFunc(ended.StrictCells(w, ended.Lengths{Delay: time.Second}), ended.IsLenient) || slices.ContainsFunc(append(ended.LenientCells(w, nil, ended.Lengths{}), ended.LateCommitCells(w, time.Second)...), func(c cell.Cell) bool { return !ended.IsLenient(c) }) {
 		t.Error("isLenient does not tell the two kinds of cells apart")
 	}
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/ended"
+	"github.com/fencepostmq/fencepost/internal/server/count"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
 	"github.com/fencepostmq/fencepost/internal/sweep/faults"
@@ -71,7 +72,7 @@ func checkPlanRepeats(t *testing.T, b *baseline.Baseline, want ...string) {
 
 func TestRepeatOfProgramThatEnds(t *testing.T) {
 	workload := ended.Workload{Produces: 3, Inits: 3, HandledProduces: 3, HandledInits: 3, Commits: 3, TxnEnds: 3, Brokers: 3}
-	profile := trial.Profile{Workload: workload, Outputs: []string{"orders"}, SentTogether: map[string]int32{"orders": 1}}
+	profile := trial.Profile{Workload: workload, Outputs: []string{"orders"}, TopicWrites: map[string]count.Writes{"orders": {Batches: 3, Together: []int32{1}}}}
 	checkPlanRepeats(t, &baseline.Baseline{Spec: &spec.Spec{}, Program: spec.Ends, Profile: profile}, "produce/after/disconnect/each", "produce/before/one-partition/first",
 		"produce/after/long-outage/second", "produce/before/one-partition-fatal/first")
 }

@@ -22,6 +22,8 @@ type Requests struct {
 // Writes says how a program writes to a topic.
 type Writes struct {
 	WeakAcks bool    `json:",omitempty"` // a Produce did not have acks=all
+	Acks1    bool    `json:",omitempty"` // a Produce had acks=1
+	Batches  int     `json:"-"`          // without retries
 	Together []int32 `json:",omitempty"` // the partitions whose batches have shared a Produce with others; never changed
 }
 
@@ -83,7 +85,7 @@ func (c *Counter) Handle(ctx context.Context, req *wire.Request) wire.Reply {
 	key := KeyOf(req)
 	c.add(key, Requests{Arrived: 1})
 	if produce, ok := req.Body.(*kmsg.ProduceRequest); ok {
-		c.addWrites(req.Batches, produce.Acks != wire.AcksAll)
+		c.addWrites(req.Batches, produce.Acks)
 	}
 	return c.next.Handle(ctx, req).Then(func(reply wire.Reply) wire.Reply {
 		if reply.Result != nil {
@@ -100,7 +102,7 @@ func (c *Counter) add(key kmsg.Key, more Requests) {
 	c.requests[key] = Requests{Arrived: n.Arrived + more.Arrived, Handled: n.Handled + more.Handled}
 }
 
-func (c *Counter) addWrites(batches []wire.Batch, weakAcks bool) {
+func (c *Counter) addWrites(batches []wire.Batch, acks int16) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for i := range batches {
@@ -109,7 +111,9 @@ func (c *Counter) addWrites(batches []wire.Batch, weakAcks bool) {
 		if !isKnown && len(c.writes) >= maxTopics {
 			continue
 		}
-		w.WeakAcks = w.WeakAcks || weakAcks
+		w.WeakAcks = w.WeakAcks || acks != wire.AcksAll
+		w.Acks1 = w.Acks1 || acks == 1
+		w.Batches++
 		if len(batches) > 1 {
 			w.Together = text.AppendNew(slices.Clip(w.Together), b.Partition)
 		}

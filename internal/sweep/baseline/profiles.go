@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/fencepostmq/fencepost/internal/server/count"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare/naming"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
@@ -187,7 +188,7 @@ func profileOf(s *spec.Spec, program spec.ProgramKind, r *recording.Recording) t
 		Workload: r.Survey.Workload, TxnCommits: r.Trace.Requests[kmsg.TxnOffsetCommit].Arrived, Acknowledges: r.Trace.Requests[kmsg.ShareAcknowledge].Arrived,
 		Inputs: s.Input.Topics, Outputs: r.Survey.Written, Calls: slices.Clone(r.Survey.Calls), Records: s.Input.Len(),
 		Instances: s.Instances, FixedAddress: s.Listen != "", Disturbs: s.Disturb != "", Retries: s.Retry, HasJSONInput: s.Input.IsJSON(),
-		Responses: slices.Sorted(maps.Keys(s.ResponseOf)), CallPatterns: s.Calls, SentTogether: sentTogether(r), BusiestPartitions: busiestPartitions(r),
+		Responses: slices.Sorted(maps.Keys(s.ResponseOf)), CallPatterns: s.Calls, TopicWrites: topicWrites(r), BusiestPartitions: busiestPartitions(r),
 	}
 	for _, life := range r.Trace.Lives {
 		if life.Instance > trace.SecondInstance {
@@ -231,13 +232,11 @@ func membershipOf(life *trace.Life) trial.Membership {
 	return trial.NoGroup
 }
 
-// sentTogether returns the shared partition of each topic that has one, without the name of the run in the names of topics.
-func sentTogether(r *recording.Recording) map[string]int32 {
-	all := map[string]int32{}
+// topicWrites returns how a program writes to each topic, without the name of the run in the names of topics.
+func topicWrites(r *recording.Recording) map[string]count.Writes {
+	all := map[string]count.Writes{}
 	for name, topic := range r.Trace.Topics {
-		if partition, exists := topic.SharedPartition(); exists {
-			all[naming.PlainName(name, r.Name)] = partition
-		}
+		all[naming.PlainName(name, r.Name)] = topic.Writes
 	}
 	return all
 }

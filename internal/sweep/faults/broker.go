@@ -5,6 +5,7 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/ended"
+	"github.com/fencepostmq/fencepost/internal/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge/cause"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
@@ -56,24 +57,41 @@ var loseFault = &Fault{
 	AtRequest: &AtRequest{
 		Moment: "a leader crashed before its followers had a batch of " + trial.TheProcess,
 		Cells: func(profile *trial.Profile) ([]trial.Trial, []trial.Untried) {
-			if !ended.CanLose(profile.Workload) {
+			if !canLose(profile) {
 				return nil, whyOneBroker(profile, lostBatch, true)
 			}
-			return profile.HitProduces(trial.NewHit(cell.After, cell.Lose, ended.LoseAction, trial.FirstAttempt)), nil
+			all := profile.HitProduces(trial.NewHit(cell.After, cell.Lose, ended.LoseAction, trial.FirstAttempt))
+			if profile.Brokers > 1 {
+				return all, nil
+			}
+			return lists.Filter(all, func(t trial.Trial) bool { return hitsAcks1(profile, t) }), nil
 		},
 	},
 	Cells: func(profile *trial.Profile) ([]trial.Trial, []trial.Untried) {
-		if !ended.CanLose(profile.Workload) {
+		if !canLose(profile) {
 			return nil, whyOneBroker(profile, lostBatch, true)
 		}
-		return profile.Trials(trial.NewTarget("produce", profile.ProduceTarget().Conditions, 1), cell.After, cell.Lose, ended.LoseAction), nil
+		topics := profile.OutputsWithAcks1()
+		if len(topics) == 0 {
+			topics = profile.Outputs
+		}
+		return profile.Trials(trial.NewTarget("produce", trial.TopicCondition(topics)+trial.FirstAttempt, 1), cell.After, cell.Lose, ended.LoseAction), nil
 	},
 	Cause: func(e *cause.Evidence) *cause.Cause {
 		if !e.IsLoss() || e.FailedBefore() {
 			return nil
 		}
-		return &cause.Cause{Text: e.Missing() + ", because the leader had acknowledged the output before a follower had it", Mistake: cause.WeakAcks, Advice: "use acks=all"}
+		return &cause.Cause{Text: e.Missing() + ", because the leader had acknowledged the output before a follower had it", Mistake: cause.WeakAcks, Advice: "use acks=all" + ended.OrAllowLose}
 	},
+}
+
+func canLose(profile *trial.Profile) bool {
+	return ended.CanLose(profile.Workload, len(profile.OutputsWithAcks1()) > 0)
+}
+
+// hitsAcks1 reports whether the cell of an application is at a Produce with acks=1.
+func hitsAcks1(profile *trial.Profile, t trial.Trial) bool {
+	return slices.ContainsFunc(profile.OutputsWithAcks1(), func(topic string) bool { return t.Point.Requests == trial.ProducesTo(topic)+trial.FirstAttempt })
 }
 
 var crashFault = &Fault{

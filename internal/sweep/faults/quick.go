@@ -13,7 +13,7 @@ import (
 
 // These patterns are in the syntax of --only.
 var (
-	// quickWithFlag have cells only because the user has given a flag for them.
+	// quickWithFlag have cells only because the user has given a flag for them, or because the program has acks=1.
 	quickWithFlag = []string{faultDisturb, faultResponse, faultSideBySide, cell.Lose, faultAborted, cell.HugeNumbers, cell.KeyOrder}
 
 	quickInService = []string{
@@ -25,7 +25,7 @@ var (
 		"produce/before/kill", "produce/before/fatal", "end_txn/after/kill", "fetch/after/pause", FaultBacklog, cell.Garbage, cell.Twice, trial.SlowCommit, trial.LostUpdate,
 	}
 	quickIfEnding = []string{
-		"*/after/disconnect/first", "*/after/retriable/first", "produce/after/delay/first", "end_txn/after/delay/first", "produce/before/fatal/first", cell.Outage, cell.Lose,
+		"*/after/disconnect/first", "*/after/retriable/first", "produce/after/delay/first", "end_txn/after/delay/first", "produce/before/fatal/first*", cell.Outage, cell.Lose,
 	}
 )
 

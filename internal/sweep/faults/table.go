@@ -6,6 +6,7 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/ended"
+	"github.com/fencepostmq/fencepost/internal/server/count"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
@@ -81,7 +82,7 @@ func PossibleServiceTrials(brokers int, upstream bool, dependencies ...string) (
 	profile := trial.Profile{
 		Workload: ended.Workload{Produces: 3, Commits: 3, TxnEnds: 3, Brokers: brokers, Upstream: upstream}, TxnCommits: 3,
 		Inputs: []string{"*"}, Group: trial.DynamicGroup, Records: 1, Partitions: 2, HasWords: true, ForbidsDuplicates: true, Disturbs: true, Instances: 2, Responses: dependencies,
-		Outputs: []string{"*"}, SentTogether: map[string]int32{"*": 1}, BusiestPartitions: map[string]int32{"*": 1}, IsOrdered: true,
+		Outputs: []string{"*"}, TopicWrites: map[string]count.Writes{"*": {Acks1: true, Together: []int32{1}}}, BusiestPartitions: map[string]int32{"*": 1}, IsOrdered: true,
 	}
 	for _, name := range dependencies {
 		profile.Calls = append(profile.Calls, trial.Calls{Dependency: name, Kind: dependency.HTTP, Points: slices.Repeat([]dependency.Point{{Writes: true}}, dependency.MaxPoints), Streams: anyStream})

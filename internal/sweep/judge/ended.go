@@ -17,7 +17,7 @@ import (
 // judgeEnded judges a cell of a program that ends, such as a producer that writes some records and exits.
 // It has two sources: the verdict about the Kafka requests, and the comparison of the outputs with those without faults.
 func judgeEnded(decision *Decision, r *recording.Recording, b *baseline.Baseline, rules *Rules) {
-	end := ended.End{Code: r.ExitCode, Hung: r.Ending == recording.TimedOut, Reached: r.Reached, NoProduce: r.NoProduce, SentAgain: r.SentAgain}
+	end := ended.End{Code: r.ExitCode, Hung: r.Ending == recording.TimedOut, Reached: r.Reached && !r.AwaitsRefresh, NoProduce: r.NoProduce, SentAgain: r.SentAgain}
 	ofOutputs := problemsOfOutputs(decision, r, b, rules, end)
 
 	v := r.Verdict
@@ -75,11 +75,21 @@ func judgeEnded(decision *Decision, r *recording.Recording, b *baseline.Baseline
 			explainCombined(&decision.Problems[i], r.Cell, v)
 		}
 	}
+	for i := range decision.Problems {
+		offerChoice(&decision.Problems[i], r.Cell)
+	}
 	if r.Outlasted != nil {
 		decision.TooShort = new(ended.NotGivenUp(r.Cell, r.Outlasted))
 	}
 	if short, ok := ended.NotTimedOut(r.Cell, end, outcome, verdict.LibraryOf(r.HitSoftware, r.HitClient)); ok {
 		decision.TooShort = &short
+	}
+}
+
+// offerChoice adds to the advice for a loss the flag for a program that has chosen it.
+func offerChoice(p *Problem, c cell.Cell) {
+	if allowance, condition, ok := ended.AllowChoice(c, p.Outcome); ok && p.Advice != "" {
+		p.Advice += "; " + condition + ", use --allow " + text.ShellWord(allowance)
 	}
 }
 

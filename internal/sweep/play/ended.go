@@ -127,6 +127,7 @@ func (p *Player) takeVerdict() {
 	}
 	if reaction, err := p.Stage.Kafka.Server.Faults.Reaction(p.Trial.Rule); err == nil { // the program may have removed the rule
 		p.Rec.Outlasted, p.Rec.SentAgain = reaction.Outlasted, reaction.SentAgain
+		p.Rec.AwaitsRefresh = reaction.AwaitsRefresh
 		p.Rec.HitClient, p.Rec.HitSoftware = reaction.Client, reaction.Software
 	}
 	p.Rec.NoProduce = p.Rec.ExitCode != 0 && p.broker.Workload().Produces == 0

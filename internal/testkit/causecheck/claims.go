@@ -355,6 +355,7 @@ var flags = []claim{
 	}),
 	says(`use --ignore '?([^\s;']+)`, func(e *evidence) bool { return !slices.Contains(e.usual[0].Survey.Criteria.Ignore, e.words[1]) }),
 	offersGivenUp,
+	says(`use --allow lose`, func(e *evidence) bool { return e.Cell.Fault == cell.Lose }),
 	says(`use --wait`, func(e *evidence) bool { return e.sweep.Flags.Wait == 0 }),
 	says(`use --instances 1`, func(e *evidence) bool { return e.sweep.Flags.Instances != 1 }),
 	says(`use --abort-transactions`, func(e *evidence) bool { return !e.sweep.Flags.AbortTransactions }),

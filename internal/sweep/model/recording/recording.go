@@ -111,6 +111,7 @@ type Recording struct {
 
 	// These are set for a program that ends.
 	SentAgain      bool `json:",omitempty"` // see fault.Reaction
+	AwaitsRefresh  bool `json:",omitempty"` // see fault.Reaction
 	NoProduce      bool `json:",omitempty"` // it has failed, and no Produce request has arrived
 	AwaitsResponse bool `json:",omitempty"` // at the time limit, a connection with a dropped response was still open
 

@@ -5,16 +5,26 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/ended"
+	"github.com/fencepostmq/fencepost/internal/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare/naming"
 )
 
 // TrialsOfEnded returns all trials of a program that ends.
 func (pr *Profile) TrialsOfEnded(lengths ended.Lengths) []Trial {
-	var topics []ended.Topic
+	return EndedTrials(ended.AllCells(pr.Workload, pr.sharedPartition(), pr.topics(), lengths))
+}
+
+func (pr *Profile) topics() (all []ended.Topic) {
 	for _, name := range pr.Outputs {
-		topics = append(topics, ended.Topic{Name: name, Pattern: strings.ReplaceAll(name, naming.PlaceholderRun, "*")})
+		writes := pr.TopicWrites[name]
+		all = append(all, ended.Topic{Name: name, Pattern: strings.ReplaceAll(name, naming.PlaceholderRun, "*"), Batches: writes.Batches, Acks1: writes.Acks1})
 	}
-	return EndedTrials(ended.AllCells(pr.Workload, pr.sharedPartition(), topics, lengths))
+	return all
+}
+
+// OutputsWithAcks1 returns the output topics that get records with acks=1.
+func (pr *Profile) OutputsWithAcks1() []string {
+	return lists.Filter(pr.Outputs, func(topic string) bool { return pr.TopicWrites[topic].Acks1 })
 }
 
 // OnePartitionTrials returns the cell in which one partition of a Produce fails, if the process writes to several in one request.
@@ -24,7 +34,7 @@ func (pr *Profile) OnePartitionTrials() []Trial {
 
 func (pr *Profile) sharedPartition() ended.SharedPartition {
 	for _, topic := range pr.Outputs {
-		if partition, isKnown := pr.SentTogether[topic]; isKnown {
+		if partition, isKnown := pr.TopicWrites[topic].SharedPartition(); isKnown {
 			return ended.SharedPartition{Topic: strings.ReplaceAll(topic, naming.PlaceholderRun, "*"), Number: partition}
 		}
 	}

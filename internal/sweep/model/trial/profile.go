@@ -6,6 +6,7 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/ended"
+	"github.com/fencepostmq/fencepost/internal/server/count"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trace"
@@ -63,7 +64,7 @@ type Profile struct {
 	ChecksOrder bool // --ordered finds a key with several outputs in a topic
 	HasDisorder bool // those of some key come in another order in each run without faults
 
-	SentTogether map[string]int32 // by topic, a partition whose batch has shared a Produce with others
+	TopicWrites map[string]count.Writes // by topic
 	// BusiestPartitions has the partition that gets the most records, for each topic in which several get some.
 	BusiestPartitions map[string]int32
 
