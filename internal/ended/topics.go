@@ -55,8 +55,8 @@ func metadataCells(topics []Topic) []cell.Cell {
 // LoseAction loses a batch that was acknowledged with acks=1.
 const LoseAction = "crash lose " + shortCrash
 
-// CanLose reports whether a program gets the cell with LoseAction. A single broker stands for a whole cluster there, so it crashes only
-// for a producer that has the loss.
+// CanLose reports whether a program gets the cell with LoseAction. A single broker stands for a whole cluster there, so it needs
+// a producer that has the loss.
 func CanLose(w Workload, hasAcks1 bool) bool {
 	return w.Produces > 0 && !w.Upstream && (w.Brokers > 1 || hasAcks1)
 }

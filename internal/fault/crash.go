@@ -85,7 +85,7 @@ func (in *Injector) crashUnreplicated(ctx context.Context, req *wire.Request, f 
 	reply := in.next.Handle(ctx, req)
 	req.Unreplicated = false
 	in.observe(After, req, reply.Result)
-	in.crash(req, f)
+	in.crashLeader(req, f)
 	reply.Reason = wire.ReasonCrash
 	if reply.Response == nil {
 		reply.Action = wire.Disconnect
@@ -93,6 +93,16 @@ func (in *Injector) crashUnreplicated(ctx context.Context, req *wire.Request, f 
 		reply.Mute = func() { req.Conn.Wait(context.WithoutCancel(ctx), acknowledgeTime) }
 	}
 	return reply
+}
+
+// crashLeader crashes the broker of a request. A single broker also stands for the brokers that survive, so only that connection ends.
+// Otherwise the coordinator would fail, too, and a consumer would read its input again, which hides the loss.
+func (in *Injector) crashLeader(req *wire.Request, f *firedRule) {
+	if errors.Is(in.Cluster.CheckMove(), ErrOneBroker) {
+		req.Conn.Crash(f.firing())
+		return
+	}
+	in.crash(req, f)
 }
 
 // firesAt returns the phase in which it is decided whether the rule fires. For a batch that is lost, that is before it is handled.

@@ -43,11 +43,26 @@ func (s *Server) StopBroker(node int32) {
 // handled get no response. Further connections are rejected until StartBroker. cause is what the
 // journal records as the reason.
 func (s *Server) CrashBroker(node int32, cause Firing) {
-	s.endBroker(node, func(c *Conn) {
-		c.crashed.Store(&cause)
-		s.recordResetLocked(c.ID, []Firing{cause}) // now, because the client may send a batch again before the connection has ended
-		time.AfterFunc(crashTimeout, c.reset)
-	})
+	s.endBroker(node, func(c *Conn) { c.markCrashedLocked(cause) })
+}
+
+// Crash ends one connection as CrashBroker does. The broker and its other connections go on.
+func (c *Conn) Crash(cause Firing) {
+	c.server.mu.Lock()
+	defer c.server.mu.Unlock()
+	c.markCrashedLocked(cause)
+	c.stopReading()
+}
+
+func (c *Conn) markCrashedLocked(cause Firing) {
+	c.crashed.Store(&cause)
+	c.server.recordResetLocked(c.ID, []Firing{cause}) // now, because the client may send a batch again before the connection has ended
+	time.AfterFunc(crashTimeout, c.reset)
+}
+
+func (c *Conn) stopReading() {
+	c.cancel()
+	c.conn.SetReadDeadline(time.Now()) //nolint:errcheck // ends a blocked read
 }
 
 func (s *Server) endBroker(node int32, end func(*Conn)) {
@@ -57,8 +72,7 @@ func (s *Server) endBroker(node int32, end func(*Conn)) {
 	for c := range s.conns {
 		if c.Node == node {
 			end(c)
-			c.cancel()
-			c.conn.SetReadDeadline(time.Now()) //nolint:errcheck // ends a blocked read
+			c.stopReading()
 		}
 	}
 }
