@@ -1,10 +1,12 @@
 package recordbatch
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 
 	"github.com/twmb/franz-go/pkg/kbin"
+	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // A Record is one record of a batch. Its byte slices are valid until the next record.
@@ -37,6 +39,23 @@ func Each(raw []byte, limit int, yield func(Record) error) error {
 // another batch, because other calls may wait for the buffer.
 func Scan(raw []byte, limit int, yield func(Record) error) error {
 	return eachRecord(raw, limit, true, yield)
+}
+
+// Decode returns the records of a batch as they are encoded, with their deltas. It decompresses at most MaxDecompressed bytes.
+func Decode(header kmsg.RecordBatch) (all []kmsg.Record, err error) {
+	b := &Batch{RecordBatch: header}
+	err = b.withRecords(MaxDecompressed, false, func(records []byte) error {
+		it := recordIterator{batch: b, rest: bytes.Clone(records)} // the records keep slices of it
+		for before := it.rest; it.next(); before = it.rest {
+			var r kmsg.Record
+			if err := r.ReadFrom(before[:len(before)-len(it.rest)]); err != nil {
+				return err
+			}
+			all = append(all, r)
+		}
+		return it.err
+	})
+	return all, err
 }
 
 func eachRecord(raw []byte, limit int, shared bool, yield func(Record) error) error {

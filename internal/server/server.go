@@ -81,7 +81,11 @@ func New(c *Config) (_ *Server, err error) {
 	if c.Counts {
 		s.Counter.Enable()
 	}
-	s.Intercept = intercept.New(s.Counter, s.Backend.TopicName)
+	handler = s.Counter
+	if c.Wrap != nil {
+		handler = c.Wrap(handler, s)
+	}
+	s.Intercept = intercept.New(handler, s.Backend.TopicName)
 	s.Positions = admin.NewPositions(s.Intercept)
 	handler = s.Usage.observe(s.Positions)
 	if memory, err := s.Backend.Memory("a restart"); err == nil { // a real cluster keeps its ids

@@ -1,0 +1,42 @@
+package broker
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/fencepostmq/fencepost/internal/cluster"
+)
+
+// AssignLeader lets any living broker lead a partition in a new epoch, also its present leader. A broker without a replica gets
+// that of the leader.
+func (b *Broker) AssignLeader(topic string, number, to int32) (err error) {
+	p := b.topicByName(topic).partition(number)
+	if p == nil {
+		return fmt.Errorf("there is no partition %s-%d", topic, number)
+	}
+	b.changeLeaders(func() {
+		if !slices.Contains(b.alive.IDs(), to) {
+			err = fmt.Errorf("broker %d cannot lead %s-%d: the living brokers are %v", to, topic, number, b.alive.IDs())
+			return
+		}
+		lead := p.lead.Load()
+		replicas := slices.Clone(lead.Replicas)
+		if !slices.Contains(replicas, to) {
+			replicas[max(0, slices.Index(replicas, lead.Leader))] = to
+		}
+		next := *lead.Reassign(replicas, b.alive).Move(to)
+		next.Epoch = lead.Epoch + 1
+		p.setLead(&next)
+	})
+	return err
+}
+
+// MoveAllCoordinators lets the next living replica coordinate each group and each transactional id, as far as there is one.
+func (b *Broker) MoveAllCoordinators() {
+	for _, topic := range []string{consumerOffsets, transactionState} {
+		b.coordinatorOf(coordinatorKey{topic: topic}) // creates the topic
+		for number := range int32(internalPartitions) {
+			b.MoveLeader(topic, number, cluster.NextReplica) //nolint:errcheck // without another replica, the coordinator stays
+		}
+	}
+}
