@@ -21,7 +21,8 @@ func TestMain(m *testing.M) {
 
 func TestBench(t *testing.T) {
 	tier.Need(t, tier.EndToEnd)
-	t.Run("against the baseline", func(t *testing.T) { checkTables(t, []string{"-short"}, workloads) })
+	smallTest := []workload{{name: smallTestName, metrics: []metric{{name: "median time, ms"}}}}
+	t.Run("against the baseline", func(t *testing.T) { checkTables(t, []string{"-short"}, workloads, smallTest) })
 	t.Run("with a data folder", func(t *testing.T) {
 		checkTables(t, []string{"-short", "-data"}, dataWorkloads(goal{}), append(dataWorkloads(goal{}), restartWorkload))
 	})

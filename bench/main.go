@@ -4,8 +4,9 @@
 // requests, copies them into memory and sends prepared responses. Each server runs in a
 // process of its own. bench needs Linux to read their CPU time and memory.
 //
-//	go run ./bench            prints the table of bench/README.md
+//	go run ./bench            prints the first tables of bench/README.md
 //	go run ./bench -short     takes a few seconds, to see whether everything works
+//	go run ./bench -only "small test"    compares only a whole small test with kfake
 //	go run ./bench -against kfake    compares with kfake in place of the baseline
 //	go run ./bench -against FILE     compares with another build of Fencepost
 //	go run ./bench -data             compares --data with memory, and with kfake's DataDir
@@ -23,6 +24,7 @@ import (
 	"math"
 	"os"
 	"os/signal"
+	"path/filepath"
 	"runtime"
 	"slices"
 	"strings"
@@ -83,13 +85,15 @@ func run(ctx context.Context, args []string, out io.Writer) error {
 		tables[i].workloads = slices.DeleteFunc(slices.Clone(tables[i].workloads), func(w workload) bool { return !strings.Contains(w.name, *only) })
 	}
 	tables = slices.DeleteFunc(tables, func(t table) bool { return len(t.workloads) == 0 })
-	if len(tables) == 0 {
+	isDefault := !*gateway && !*data && *against+*build == ""
+	hasSmallTest := isDefault && strings.Contains(smallTestName, *only) // it is built from the source, and always compared with kfake
+	if len(tables) == 0 && !hasSmallTest {
 		return fmt.Errorf("no workload has %q in its name", *only)
 	}
 
 	printMachine(out, *rounds)
 	for _, t := range tables {
-		fmt.Fprintf(out, "\n| | %s | %s | ratio | goal |\n|---|---|---|---|---|\n", t.names[0], t.names[1])
+		fmt.Fprint(out, tableHead(t.names[0], t.names[1]))
 		for _, w := range t.workloads {
 			w.requests /= share
 			ours, baseline := make([]sample, *rounds), make([]sample, *rounds)
@@ -111,7 +115,14 @@ func run(ctx context.Context, args []string, out io.Writer) error {
 			}
 		}
 	}
+	if hasSmallTest {
+		return printSmallTest(ctx, out, filepath.Dir(fencepost[0]), *rounds, share)
+	}
 	return nil
+}
+
+func tableHead(ours, other string) string {
+	return fmt.Sprintf("\n| | %s | %s | ratio | goal |\n|---|---|---|---|---|\n", ours, other)
 }
 
 func printMachine(out io.Writer, rounds int) {
@@ -192,7 +203,12 @@ func (m metric) print(out io.Writer, w workload, ours, baseline []sample) {
 	for i := range ours {
 		a, b = append(a, m.value(ours[i])), append(b, m.value(baseline[i]))
 	}
-	fmt.Fprintf(out, "| %s: %s | %s | %s | %s |\n", w.name, m.name, threeDigits(median(a)), threeDigits(median(b)), m.goal.ratioCells(a, b))
+	m.goal.printRow(out, w.name+": "+m.name, a, b)
+}
+
+// printRow writes a row with the medians of a and b, which have a value for each round.
+func (g goal) printRow(out io.Writer, name string, a, b []float64) {
+	fmt.Fprintf(out, "| %s | %s | %s | %s |\n", name, threeDigits(median(a)), threeDigits(median(b)), g.ratioCells(a, b))
 }
 
 func median[T cmp.Ordered](values []T) T {

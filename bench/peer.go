@@ -23,12 +23,25 @@ func peer(ctx context.Context, against string, fencepost []string) (start starte
 }
 
 func buildKfake(ctx context.Context, path string) error {
+	bench, err := benchFolder(ctx)
+	if err != nil {
+		return err
+	}
+	return goBuild(ctx, filepath.Join(bench, "kfake"), "-o", path)
+}
+
+// benchFolder returns the folder of this program's source.
+func benchFolder(ctx context.Context) (string, error) {
 	bench, err := exec.CommandContext(ctx, "go", "list", "-f", "{{.Dir}}", "github.com/fencepostmq/fencepost/bench").Output()
 	if err != nil {
-		return fmt.Errorf("go list: %w", err)
+		return "", fmt.Errorf("go list: %w", err)
 	}
-	dir := filepath.Join(strings.TrimSpace(string(bench)), "kfake")
-	if out, err := exec.CommandContext(ctx, "go", "build", "-C", dir, "-o", path).CombinedOutput(); err != nil {
+	return strings.TrimSpace(string(bench)), nil
+}
+
+// goBuild builds the package in a folder.
+func goBuild(ctx context.Context, dir string, flags ...string) error {
+	if out, err := exec.CommandContext(ctx, "go", with([]string{"build", "-C", dir}, flags...)...).CombinedOutput(); err != nil {
 		return fmt.Errorf("go build: %w\n%s", err, out)
 	}
 	return nil
