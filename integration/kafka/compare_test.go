@@ -57,7 +57,8 @@ func TestResponses(t *testing.T) {
 	c := &comparison{kafka: kafkaAddress(t), policies: map[bool]string{
 		false: startFencepost(t, "reject"), true: startFencepost(t, "accept"),
 	}}
-	if *record && c.kafka == "" && os.Getenv("FENCEPOST_KAFKA_39") == "" {
+	isKafka := func(variable string) bool { return strings.HasPrefix(variable, "FENCEPOST_KAFKA") }
+	if *record && !slices.ContainsFunc(os.Environ(), isKafka) {
 		t.Fatal("-record needs a live Kafka: FENCEPOST_KAFKA=HOST:PORT or FENCEPOST_KAFKA=start")
 	}
 	for _, r := range recordedScripts {
@@ -73,6 +74,7 @@ func TestResponses(t *testing.T) {
 		}
 	})
 	t.Run("3.9", compareWithKafka39)
+	t.Run("injected errors", compareInjectedErrors)
 	t.Logf("%d requests of %d scripts compared with Apache Kafka %s, %d responses have a listed difference",
 		c.requests, c.played, version, c.knownDifferences)
 	if c.played != c.scripts {

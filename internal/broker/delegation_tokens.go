@@ -15,16 +15,15 @@ import (
 // authenticated, else with DELEGATION_TOKEN_REQUEST_NOT_ALLOWED.
 
 func (*Broker) delegationToken(req *wire.Request) kmsg.Response {
-	err, user := kerr.DelegationTokenRequestNotAllowed, "ANONYMOUS"
-	if req.Conn.SASL != nil {
-		err, user = kerr.DelegationTokenAuthDisabled, req.Conn.SASL.User()
+	err, user := kerr.DelegationTokenRequestNotAllowed, req.Conn.User()
+	if user != wire.AnonymousUser {
+		err = kerr.DelegationTokenAuthDisabled
 	}
 	resp := wire.ErrorResponse(req.Body, err.Code, "")
 	switch resp := resp.(type) {
 	case *kmsg.CreateDelegationTokenResponse:
-		resp.PrincipalType, resp.PrincipalName = "User", *cmp.Or(req.Body.(*kmsg.CreateDelegationTokenRequest).OwnerPrincipalName, &user)
-		resp.TokenRequesterPrincipalType, resp.TokenRequesterPrincipalName = "User", user
-		resp.IssueTimestamp, resp.ExpiryTimestamp, resp.MaxTimestamp = -1, -1, -1
+		resp.PrincipalName = *cmp.Or(req.Body.(*kmsg.CreateDelegationTokenRequest).OwnerPrincipalName, &user)
+		resp.TokenRequesterPrincipalName = user
 	case *kmsg.RenewDelegationTokenResponse:
 		resp.ExpiryTimestamp = -1
 	case *kmsg.ExpireDelegationTokenResponse:

@@ -18,8 +18,8 @@ import (
 func (b *Broker) describeQuorum(req *wire.Request) kmsg.Response {
 	r := req.Body.(*kmsg.DescribeQuorumRequest)
 	if len(r.Topics) != 1 || r.Topics[0].Topic != clusterMetadata || len(r.Topics[0].Partitions) != 1 || r.Topics[0].Partitions[0].Partition != 0 {
-		resp := wire.ErrorResponse(r, kerr.UnknownTopicOrPartition.Code, "This server does not host this topic-partition.").(*kmsg.DescribeQuorumResponse)
-		resp.ErrorCode, resp.ErrorMessage = 0, new("")
+		resp := wire.TopicErrorResponse(r, kerr.UnknownTopicOrPartition.Code, "This server does not host this topic-partition.").(*kmsg.DescribeQuorumResponse)
+		resp.ErrorMessage = new("")
 		for _, t := range resp.Topics {
 			for i := range t.Partitions {
 				t.Partitions[i].LeaderEpoch, t.Partitions[i].HighWatermark = 0, 0

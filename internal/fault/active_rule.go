@@ -114,7 +114,7 @@ func (a *activeRule) fire(targets []target) *firedRule {
 		f.hold.requests++
 	}
 	hitsPartitions := slices.Contains([]Action{Error, Outage, Lag, Hide}, a.rule.Action)
-	if hitsPartitions && a.rule.isPartial() {
+	if hitsPartitions && a.rule.isPartial() && !wire.IsNeverTopicError(a.rule.API, f.code) {
 		f.partitions = a.rule.matchingPartitions(targets)
 	}
 	if a.rule.Action == Move {

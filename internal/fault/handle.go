@@ -243,58 +243,40 @@ func hasResponse(req *wire.Request, reply wire.Reply) bool {
 	return reply.Response != nil && reply.Action == wire.Respond && !req.Conn.DropsResponses()
 }
 
-// reject returns the rule's error for the part of a request that matches, and passes the
-// rest to the next handler. A Produce request with acks=0 gets no response, so its
-// connection is closed instead, as Kafka does.
+// reject returns the rule's error for the part of a request that matches, and passes the rest to the next handler.
 func (in *Injector) reject(ctx context.Context, req *wire.Request, f *firedRule) wire.Reply {
-	rejected, rest := req, (*wire.Request)(nil)
-	if f.partitions != nil {
-		rejected, rest = wire.SplitPartitions(req, f.appliesTo())
+	if f.failsRequest(req) {
+		return wire.Reject(req, f.code, f.message())
 	}
-	var reply wire.Reply
-	if rest != nil {
-		reply = in.injectAfter(ctx, rest)
-	}
-	open := reply.Action == wire.Respond || reply.Action == wire.NoResponse
-	switch {
-	case open && isAcks0(req):
-		reply.Response, reply.Action, reply.Reason = nil, wire.Disconnect, wire.ReasonAcks0Error
-	case reply.Action != wire.Respond:
-	case f.partitions == nil:
-		reply.Response = f.errorResponse(rejected)
-	case rest == nil:
-		reply.Response = wire.MergeResponses(emptyResponse(req), f.errorResponse(rejected))
-	default:
-		reply.Response = wire.MergeResponses(reply.Response, f.errorResponse(rejected))
-	}
+	serve := func(rest *wire.Request) wire.Reply { return in.injectAfter(ctx, rest) }
+	reply, _ := wire.RejectPartitions(req, f.appliesTo(), f.code, f.message(), serve)
 	return reply
 }
 
 // falseErrors returns a response with the rule's error in place of what the broker
 // returned for the part that matches.
 func (f *firedRule) falseErrors(req *wire.Request, resp kmsg.Response) kmsg.Response {
-	if f.partitions == nil {
-		return f.errorResponse(req)
+	if f.failsRequest(req) {
+		return wire.ErrorResponse(req.Body, f.code, f.message())
 	}
 	appliesTo := f.appliesTo()
 	matched, _ := wire.SplitPartitions(req, appliesTo)
-	return wire.MergeResponses(wire.ExcludePartitions(resp, appliesTo), f.errorResponse(matched))
+	return wire.MergeResponses(wire.ExcludePartitions(resp, appliesTo), wire.TopicErrorResponse(matched.Body, f.code, f.message()))
 }
 
-// errorResponse returns the rule's error for everything in a request.
-func (f *firedRule) errorResponse(req *wire.Request) kmsg.Response {
-	return wire.ErrorResponse(req.Body, f.code, "fault: "+f.text)
+// failsRequest reports whether the error is one of the request as a whole, and not of its topics or partitions.
+func (f *firedRule) failsRequest(req *wire.Request) bool {
+	return f.partitions == nil && !wire.IsTopicError(req.Body, f.code)
 }
 
-// emptyResponse returns a successful response without partitions. If a rule rejects all partitions of a request,
-// their errors are added to it, because errorResponse alone has the error at the top, too.
-func emptyResponse(req *wire.Request) kmsg.Response {
-	return wire.ExcludePartitions(wire.ErrorResponse(req.Body, 0, ""), func(wire.TopicPartition) bool { return true })
-}
+func (f *firedRule) message() string { return "fault: " + f.text }
 
 // appliesTo returns a function that reports whether the rule applies to a partition. A
 // request may name a topic without partitions, which means all of them.
 func (f *firedRule) appliesTo() func(wire.TopicPartition) bool {
+	if f.partitions == nil {
+		return func(wire.TopicPartition) bool { return true }
+	}
 	set := make(map[wire.TopicPartition]bool, len(f.partitions))
 	for _, tp := range f.partitions {
 		set[tp] = true

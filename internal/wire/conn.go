@@ -56,6 +56,8 @@ type Conn struct {
 	in       frameReader
 	out      responseWriter
 
+	certified string // see User; "" until it is needed
+
 	// The current request. The memory is reused for the next one.
 	decoder *decoder
 	request Request

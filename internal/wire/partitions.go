@@ -157,6 +157,7 @@ func mergePartitions(a, b reflect.Value) reflect.Value {
 			if at, ok := index[keyOf(entry)]; ok {
 				all.Index(at).Set(mergePartitions(all.Index(at), entry))
 			} else {
+				index[keyOf(entry)] = all.Len()
 				all = reflect.Append(all, entry)
 			}
 		}

@@ -1,0 +1,54 @@
+package kafka
+
+import (
+	"os"
+	"reflect"
+	"strings"
+	"testing"
+
+	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/internal/wire"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// compareInjectedErrors compares the error that a fault rule returns for a whole request with that of Kafka's own request classes.
+// To record them:
+//
+//	java -cp "$HOME/.cache/fencepost/kafka-4.4.0/*" integration/kafka/FailingBroker.java 19191 &
+//	FENCEPOST_KAFKA_FAILING=127.0.0.1:19191 go test ./integration/kafka -run TestResponses/injected -record
+func compareInjectedErrors(t *testing.T) {
+	var rules []fencepost.Option
+	var scripts []script
+	for _, api := range wire.APIs() {
+		rules = append(rules, fencepost.Fault("error UNKNOWN_SERVER_ERROR before "+api.SnakeName()+" times=all"))
+		sc := script{name: "a failed " + api.Name, alone: true}
+		for _, st := range samples([]wire.API{api}, "t") {
+			sc.steps = append(sc.steps, withoutMessages(st))
+		}
+		scripts = append(scripts, sc)
+	}
+	c := &comparison{kafka: os.Getenv("FENCEPOST_KAFKA_FAILING"), policies: map[bool]string{false: fencepost.RunT(t, rules...).Addr()}}
+	c.compareFile(t, "failed_requests", scripts)
+}
+
+// withoutMessages removes the error messages from a response, because that of a fault rule names the rule.
+func withoutMessages(st step) step {
+	return edited(st, func(resp kmsg.Response) { clearMessages(reflect.ValueOf(resp).Elem()) })
+}
+
+func clearMessages(v reflect.Value) {
+	switch v.Kind() {
+	case reflect.Slice:
+		for _, entry := range v.Seq2() {
+			clearMessages(entry)
+		}
+	case reflect.Struct:
+		for field, value := range v.Fields() {
+			if strings.HasSuffix(field.Name, "ErrorMessage") {
+				value.SetZero()
+			} else if field.IsExported() {
+				clearMessages(value)
+			}
+		}
+	}
+}
