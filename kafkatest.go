@@ -47,6 +47,9 @@ const (
 	AnyPartition       = kafkatest.AnyPartition
 )
 
+// ACL is [kafkatest.ACL].
+type ACL = kafkatest.ACL
+
 // Broker is [kafkatest.Broker].
 type Broker = kafkatest.Broker
 
@@ -106,6 +109,9 @@ type Verdict = kafkatest.Verdict
 
 // Workload is [kafkatest.Workload].
 type Workload = kafkatest.Workload
+
+// ACLs is [kafkatest.ACLs].
+func ACLs(acls ...ACL) Option { return kafkatest.ACLs(acls...) }
 
 // AutoCreate is [kafkatest.AutoCreate].
 func AutoCreate(on bool) Option { return kafkatest.AutoCreate(on) }
@@ -198,6 +204,9 @@ func Settle(d time.Duration) Option { return kafkatest.Settle(d) }
 
 // Strict is [kafkatest.Strict].
 func Strict() Option { return kafkatest.Strict() }
+
+// Superuser is [kafkatest.Superuser].
+func Superuser(user string) Option { return kafkatest.Superuser(user) }
 
 // SweepAllow is [kafkatest.SweepAllow].
 func SweepAllow(entries ...string) SweepOption { return kafkatest.SweepAllow(entries...) }

@@ -75,6 +75,7 @@ func TestResponses(t *testing.T) {
 	})
 	t.Run("3.9", compareWithKafka39)
 	t.Run("injected errors", compareInjectedErrors)
+	t.Run("ACLs", compareWithACLs)
 	t.Logf("%d requests of %d scripts compared with Apache Kafka %s, %d responses have a listed difference",
 		c.requests, c.played, version, c.knownDifferences)
 	if c.played != c.scripts {

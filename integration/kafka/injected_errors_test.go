@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/internal/lists"
 	"github.com/fencepostmq/fencepost/internal/wire"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -50,5 +51,41 @@ func clearMessages(v reflect.Value) {
 				clearMessages(value)
 			}
 		}
+	}
+}
+
+// TestInjectedDenials lets a fault rule return each error with which Kafka's authorizer has failed a request, and compares the
+// responses.
+func TestInjectedDenials(t *testing.T) {
+	b := fencepost.RunT(t, fencepost.SASL(admin, password), fencepost.SASL(app, password), fencepost.ACLs(), fencepost.Superuser(admin), fencepost.Superuser(app))
+	recorded, compared := load(t, "acls_denied"), 0
+	for _, sc := range withACLs(deniedScripts) {
+		var want []response
+		steps := lists.Filter(sc.steps, func(st step) bool { return st.setUp })
+		for i, st := range lists.Filter(sc.steps, func(st step) bool { return !st.setUp }) {
+			kafka := recorded[sc.name][i]
+			if denial := denialIn(kafka); denial != nil {
+				api, _, _ := strings.Cut(st.name, " ")
+				inject := prepareStep("add a rule", func(*scriptState) error { return b.Fault("error " + denial.Message + " before " + api) })
+				remove := prepareStep("remove the rule", func(*scriptState) error { b.ClearFaults(); return nil })
+				steps, want = append(steps, inject, st, remove), append(want, kafka)
+			}
+		}
+		got, err := script{steps: steps}.play(b.Addr())
+		if err != nil {
+			t.Fatal(err)
+		}
+		for i := range got {
+			for _, m := range diffResponses(want[i], got[i]) {
+				if !strings.HasSuffix(m.path, "ErrorMessage") {
+					t.Errorf("%q, step %d: %s\n%s", sc.name, i+1, got[i].step, m)
+				}
+			}
+		}
+		compared += len(got)
+	}
+	const minDenials = 250
+	if compared < minDenials {
+		t.Errorf("%d denials compared, want at least %d", compared, minDenials)
 	}
 }

@@ -220,7 +220,8 @@ func (s *scriptState) show(name string, v reflect.Value) string {
 	case v.Kind() == reflect.Pointer:
 		return s.show(name, v.Elem())
 	case v.Kind() == reflect.String:
-		return strconv.Quote(timeOfDay.ReplaceAllString(s.hidePrefix(v.String()), "(time)"))
+		text := deniedRequest.ReplaceAllString(s.hidePrefix(v.String()), "Request (any) needs")
+		return strconv.Quote(timeOfDay.ReplaceAllString(text, "(time)"))
 	case v.CanInt():
 		return strconv.FormatInt(v.Int(), 10)
 	}
@@ -232,6 +233,9 @@ func (s *scriptState) show(name string, v reflect.Value) string {
 
 // timeOfDay matches a timestamp in a text.
 var timeOfDay = regexp.MustCompile(`-?[0-9]{13,19}`)
+
+// deniedRequest matches the request in the message of a denial. Kafka prints it with its connection.
+var deniedRequest = regexp.MustCompile(`^Request .* needs`)
 
 func codeName(code int16) string {
 	if code == 0 {

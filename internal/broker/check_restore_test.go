@@ -98,6 +98,7 @@ func describeState(b *Broker) map[string]string {
 		"ids":            fmt.Sprint(b.clusterID, b.producerIDs.next.Load(), b.topicIDs.first, b.topicIDs.deleted),
 		"deleted topics": fmt.Sprint(b.deletedTopics),
 		"registry":       fmt.Sprint(b.registry),
+		"ACLs":           fmt.Sprint(b.acls.All()),
 		"counts":         fmt.Sprint(b.partitions, b.txns.idBytes),
 	}
 	for _, r := range append(b.configs.Changed(), config.Cluster) {

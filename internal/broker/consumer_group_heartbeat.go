@@ -35,6 +35,7 @@ func (b *Broker) consumerGroupHeartbeat(req *wire.Request, r *kmsg.ConsumerGroup
 		ClientID: req.Client, ClientHost: clientHost(req.Conn), RebalanceTimeout: millis(r.RebalanceTimeoutMillis),
 		SubscribedTopics: r.SubscribedTopicNames, Regex: r.SubscribedTopicRegex, Assignor: r.ServerAssignor,
 		Owned: ownedPartitions(r), ServerAssignsID: r.Version == 0, Topics: b.groupTopics(), SessionTimeout: settings.SessionTimeout,
+		MayDescribe: func(topic string) bool { return req.MayUse(kmsg.ACLOperationDescribe, topic) },
 	})
 	if err != nil {
 		b.logRejection(req, r.Group, err)

@@ -15,19 +15,20 @@ import (
 // authenticated, else with DELEGATION_TOKEN_REQUEST_NOT_ALLOWED.
 
 func (*Broker) delegationToken(req *wire.Request) kmsg.Response {
-	err, user := kerr.DelegationTokenRequestNotAllowed, req.Conn.User()
+	err, user, noTime := kerr.DelegationTokenRequestNotAllowed, req.Conn.User(), int64(-1)
 	if user != wire.AnonymousUser {
-		err = kerr.DelegationTokenAuthDisabled
+		err, noTime = kerr.DelegationTokenAuthDisabled, 0
 	}
 	resp := wire.ErrorResponse(req.Body, err.Code, "")
 	switch resp := resp.(type) {
 	case *kmsg.CreateDelegationTokenResponse:
 		resp.PrincipalName = *cmp.Or(req.Body.(*kmsg.CreateDelegationTokenRequest).OwnerPrincipalName, &user)
 		resp.TokenRequesterPrincipalName = user
+		resp.IssueTimestamp, resp.ExpiryTimestamp, resp.MaxTimestamp = noTime, noTime, noTime
 	case *kmsg.RenewDelegationTokenResponse:
-		resp.ExpiryTimestamp = -1
+		resp.ExpiryTimestamp = noTime
 	case *kmsg.ExpireDelegationTokenResponse:
-		resp.ExpiryTimestamp = -1
+		resp.ExpiryTimestamp = noTime
 	}
 	return resp
 }

@@ -1,6 +1,7 @@
 package broker
 
 import (
+	"github.com/fencepostmq/fencepost/internal/wire"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -13,7 +14,8 @@ import (
 //   - A topic listed twice is not deleted and gets one INVALID_REQUEST. The same is true if it is
 //     listed by name and by id.
 
-func (b *Broker) deleteTopics(r *kmsg.DeleteTopicsRequest) kmsg.Response {
+func (b *Broker) deleteTopics(req *wire.Request) kmsg.Response {
+	r := req.Body.(*kmsg.DeleteTopicsRequest)
 	resp := r.ResponseKind().(*kmsg.DeleteTopicsResponse)
 	topics := r.Topics
 	for _, name := range r.TopicNames {
@@ -41,7 +43,7 @@ func (b *Broker) deleteTopics(r *kmsg.DeleteTopicsRequest) kmsg.Response {
 			t.TopicID = b.topicID(*t.Topic)
 			err = errorf(kerr.InvalidRequest, "The provided topic name maps to an ID that was already supplied.")
 		default:
-			err = b.deleteTopic(&t)
+			err = b.deleteTopic(req, &t)
 		}
 		t.ErrorCode, t.ErrorMessage = err.codeAndMessage()
 		resp.Topics = append(resp.Topics, t)
@@ -98,19 +100,23 @@ func (b *Broker) topicID(name string) (id [16]byte) {
 }
 
 // deleteTopic deletes the topic with the name or id of resp and fills in the other one.
-func (b *Broker) deleteTopic(resp *kmsg.DeleteTopicsResponseTopic) *apiError {
-	if resp.Topic == nil {
-		t := b.topicByID(resp.TopicID)
-		if t == nil || !b.removeTopic(t) {
-			return errorf(kerr.UnknownTopicID, "This server does not host this topic ID.")
+func (b *Broker) deleteTopic(req *wire.Request, resp *kmsg.DeleteTopicsResponseTopic) *apiError {
+	t, unknown := b.topicByID(resp.TopicID), errorf(kerr.UnknownTopicID, "This server does not host this topic ID.")
+	if resp.Topic != nil {
+		t, unknown = b.topicByName(*resp.Topic), errorf(kerr.UnknownTopicOrPartition, unknownPartitionText)
+	}
+	if t == nil {
+		return unknown
+	}
+	if !req.MayUse(kmsg.ACLOperationDelete, t.name) {
+		if req.MayUse(kmsg.ACLOperationDescribe, t.name) {
+			resp.Topic = &t.name
 		}
-		resp.Topic = &t.name
-		return nil
+		return errorf(kerr.TopicAuthorizationFailed, wire.TopicDenied)
 	}
-	t := b.topicByName(*resp.Topic)
-	if t == nil || !b.removeTopic(t) {
-		return errorf(kerr.UnknownTopicOrPartition, "This server does not host this topic-partition.")
+	if !b.removeTopic(t) {
+		return unknown
 	}
-	resp.TopicID = t.id
+	resp.Topic, resp.TopicID = &t.name, t.id
 	return nil
 }

@@ -24,13 +24,17 @@ import (
 // maxDescribedPartitions is the most partitions in one response (max.request.partition.size.limit).
 const maxDescribedPartitions = 2000
 
-func (b *Broker) describeTopicPartitions(r *kmsg.DescribeTopicPartitionsRequest) kmsg.Response {
+func (b *Broker) describeTopicPartitions(req *wire.Request) kmsg.Response {
+	r := req.Body.(*kmsg.DescribeTopicPartitionsRequest)
 	if !validCursor(r) {
 		return wire.ErrorResponse(r, kerr.InvalidRequest.Code, "")
 	}
 	resp := r.ResponseKind().(*kmsg.DescribeTopicPartitionsResponse)
 	left := int(min(max(r.ResponsePartitionLimit, 1), maxDescribedPartitions))
 	for _, name := range b.namesFromCursor(r) {
+		if !req.MayUse(kmsg.ACLOperationDescribe, name) {
+			continue
+		}
 		if left == 0 {
 			resp.NextCursor = nextCursor(name, 0)
 			return resp

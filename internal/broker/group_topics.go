@@ -7,6 +7,7 @@ type topicsCache struct {
 	topics     *group.Topics // nil after a topic was created or deleted
 	version    uint64
 	partitions int // of all topics together, to notice added partitions
+	aclChanges uint64
 }
 
 // groupTopics returns the present topics.
@@ -14,12 +15,14 @@ func (b *Broker) groupTopics() *group.Topics {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	cache := &b.topicsCache
-	if cache.topics == nil || cache.partitions != b.partitions {
+	aclChanges := b.acls.Changes() // they change which topics a regular expression finds
+	if cache.topics == nil || cache.partitions != b.partitions || cache.aclChanges != aclChanges {
 		byName := make(map[string]group.Topic, len(b.topics))
 		for name, t := range b.topics {
 			byName[name] = group.Topic{ID: t.id, Partitions: int32(len(t.allPartitions()))}
 		}
 		cache.version++
+		cache.aclChanges = aclChanges
 		cache.topics, cache.partitions = group.NewTopics(cache.version, byName), b.partitions
 	}
 	return cache.topics

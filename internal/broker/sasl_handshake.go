@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/wire"
-	"github.com/fencepostmq/fencepost/internal/wire/sasl"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -13,6 +12,7 @@ import (
 // SaslHandshake, versions 0 and 1 (after version 0 the client sends its tokens without requests).
 //
 // Behavior:
+//   - It offers the mechanisms of sasl.enabled.mechanisms, by default all.
 //   - After UNSUPPORTED_SASL_MECHANISM the connection is closed.
 //   - A client may authenticate again if its session has a limit, but only once a second (KIP-368). Otherwise,
 //     and without SASL, it gets ILLEGAL_SASL_STATE.
@@ -28,11 +28,11 @@ func (b *Broker) saslHandshake(c *wire.Conn, r *kmsg.SASLHandshakeRequest) wire.
 		return respond(wire.ErrorResponse(r, err.Code, ""))
 	}
 	resp := r.ResponseKind().(*kmsg.SASLHandshakeResponse)
-	resp.SupportedMechanisms = sasl.Mechanisms()
+	resp.SupportedMechanisms = c.Users.Mechanisms()
 	reply := respond(resp)
 	if err != nil {
 		resp.ErrorCode = err.Code
-		reply.Action, reply.Reason, reply.Detail = wire.Disconnect, wire.ReasonAuthenticationFailed, fmt.Sprintf("unknown mechanism %q", r.Mechanism)
+		reply.Action, reply.Reason, reply.Detail = wire.Disconnect, wire.ReasonAuthenticationFailed, fmt.Sprintf("the mechanism %q is not one of %v", r.Mechanism, resp.SupportedMechanisms)
 	}
 	return reply
 }

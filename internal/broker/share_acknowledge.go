@@ -24,6 +24,7 @@ const (
 // A shareRequest has what ShareFetch and ShareAcknowledge have in common.
 type shareRequest struct {
 	b        *Broker
+	req      *wire.Request
 	member   share.Member
 	settings config.ShareSettings
 	renews   bool
@@ -35,7 +36,7 @@ func (b *Broker) newShareRequest(req *wire.Request, group, member *string, renew
 	if group == nil || member == nil || *member == "" || len(*member) > maxShareMemberID || len(*group) > maxShareGroupID {
 		return nil
 	}
-	return &shareRequest{b, share.Member{Group: *group, ID: *member, Node: nodeOf(req)}, b.shareSettings(*group), renews, leaderEndpoints{conn: req.Conn}}
+	return &shareRequest{b, req, share.Member{Group: *group, ID: *member, Node: nodeOf(req)}, b.shareSettings(*group), renews, leaderEndpoints{conn: req.Conn}}
 }
 
 func (b *Broker) shareSettings(id string) config.ShareSettings {
@@ -84,6 +85,8 @@ func (s *shareRequest) partition(k share.Key) (*partition, *apiError) {
 	switch p := t.partition(k.Partition); {
 	case t == nil:
 		return nil, errorf(kerr.UnknownTopicID, "")
+	case !s.req.MayUse(kmsg.ACLOperationRead, t.name):
+		return nil, errorf(kerr.TopicAuthorizationFailed, "")
 	case p == nil:
 		return nil, errorf(kerr.UnknownTopicOrPartition, "")
 	case p.checkLeader(s.member.Node) != nil, s.leaders.conn.BrokerCrashed():

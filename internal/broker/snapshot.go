@@ -114,6 +114,9 @@ func (b *Broker) addGroups(s *snapshotState) {
 	for _, g := range b.groups.Save() {
 		s.rest = append(s.rest, saved.Change{Groups: []saved.Group{g}})
 	}
+	if all := b.acls.Settled(); len(all) > 0 {
+		s.rest = append(s.rest, aclsChange(all, nil))
+	}
 	for _, start := range b.shares.Save() {
 		s.rest = append(s.rest, saved.Change{Share: start})
 	}

@@ -1,7 +1,6 @@
 package broker
 
 import (
-	"slices"
 	"strings"
 	"time"
 
@@ -51,13 +50,13 @@ func (b *Broker) streamsGroupHeartbeat(req *wire.Request) kmsg.Response {
 	if r.MemberEpoch < 0 {
 		return resp
 	}
-	failures := b.createStreamsTopics(result.Missing)
+	failure := b.createMissingTopics(req, result.Missing)
 	for i := range resp.Status {
-		if s := &resp.Status[i]; failures != nil && s.StatusCode == group.MissingInternalTopics {
-			s.StatusDetail += "; Creation failed: " + strings.Join(failures, ", ")
+		if s := &resp.Status[i]; s.StatusCode == group.MissingInternalTopics {
+			s.StatusDetail += failure
 		}
 	}
-	if result.Pending && failures == nil {
+	if result.Pending && failure == "" {
 		settings.HeartbeatInterval = min(settings.HeartbeatInterval, pendingHeartbeatInterval)
 	}
 	resp.HeartbeatIntervalMillis = int32(settings.HeartbeatInterval.Milliseconds())
@@ -73,24 +72,33 @@ func streamsError(r *kmsg.StreamsGroupHeartbeatRequest, err *apiError) kmsg.Resp
 
 // checkTopologyTopics rejects names that a topology must not use.
 func checkTopologyTopics(t *kmsg.StreamsGroupHeartbeatRequestTopology) *apiError {
-	if t == nil {
-		return nil
-	}
-	for _, s := range t.Subtopologies {
-		names := slices.Concat(s.SourceTopics, s.RepartitionSinkTopics)
-		for _, info := range slices.Concat(s.RepartitionSourceTopics, s.StateChangelogTopics) {
-			names = append(names, info.Topic)
+	for _, name := range wire.TopologyTopics(t) {
+		if isInternal(name) {
+			return errorf(group.ErrInvalidTopology, "Use of Kafka internal topics %s in a Kafka Streams topology is prohibited.", name)
 		}
-		for _, name := range names {
-			if isInternal(name) {
-				return errorf(group.ErrInvalidTopology, "Use of Kafka internal topics %s in a Kafka Streams topology is prohibited.", name)
-			}
-			if topicNameProblem(name) != "" {
-				return errorf(group.ErrInvalidTopology, "Topic names %s are not valid topic names.", name)
-			}
+		if topicNameProblem(name) != "" {
+			return errorf(group.ErrInvalidTopology, "Topic names %s are not valid topic names.", name)
 		}
 	}
 	return nil
+}
+
+// createMissingTopics creates the internal topics of a topology, unless the client may not create one of them. It returns what
+// has failed for the status of the response, or "".
+func (b *Broker) createMissingTopics(req *wire.Request, missing []kmsg.TopicInfo) (failure string) {
+	var denied []string
+	for _, info := range missing {
+		if !req.MayUse(kmsg.ACLOperationCreate, info.Topic) {
+			denied = append(denied, info.Topic)
+		}
+	}
+	if denied != nil {
+		return "; Unauthorized to CREATE on topics " + strings.Join(denied, ", ") + "."
+	}
+	if failures := b.createStreamsTopics(missing); failures != nil {
+		return "; Creation failed: " + strings.Join(failures, ", ")
+	}
+	return ""
 }
 
 // createStreamsTopics creates internal topics of a topology. It returns those that failed, each with its error.

@@ -68,6 +68,7 @@ func (ts *testSeries) startScenario(ctx context.Context, step web.ScenarioStep, 
 	}
 	ts.endTest(ctx)
 	ts.server.RestoreUsers()
+	memory.ResetACLs()
 	if when == web.AfterTest {
 		c.Broker.UnknownProducer = memory.UnknownProducer()
 	}

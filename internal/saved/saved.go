@@ -30,6 +30,7 @@ type Change struct {
 	Groups         []Group         `json:"groups,omitempty"` // one entry, because a transaction commits to all its groups or to none
 	Share          *Share          `json:"share,omitempty"`
 	Registry       *Request        `json:"registry,omitempty"`
+	ACLs           *ACLs           `json:"acls,omitempty"`
 }
 
 // Encode returns the entry of a change.
@@ -206,4 +207,21 @@ type Request struct {
 	Target   Text   `json:"target"` // the path and the query
 	Body     Text   `json:"body,omitempty"`
 	SchemaID int    `json:"schema_id,omitempty"` // that a registration has returned
+}
+
+// ACLs are created and deleted. It does no harm if one already exists, or is already gone.
+type ACLs struct {
+	Created []ACL `json:"created,omitempty"`
+	Deleted []ACL `json:"deleted,omitempty"`
+}
+
+// An ACL has the fields of CreateAcls, with Kafka's numbers.
+type ACL struct {
+	ResourceType int8 `json:"resource_type"`
+	Name         Text `json:"name"`
+	PatternType  int8 `json:"pattern_type"`
+	Principal    Text `json:"principal"`
+	Host         Text `json:"host"`
+	Operation    int8 `json:"operation"`
+	Permission   int8 `json:"permission"`
 }

@@ -200,4 +200,3 @@ func copyField(dst, src reflect.Value) bool {
 	}
 	return true
 }
-

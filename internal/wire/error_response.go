@@ -23,7 +23,17 @@ func ErrorResponse(req kmsg.Request, code int16, message string) kmsg.Response {
 
 // TopicErrorResponse returns a response in which each topic or partition of the request has the error, and nothing else has.
 func TopicErrorResponse(req kmsg.Request, code int16, message string) kmsg.Response {
-	return errorFiller{code, message, innerLevel}.response(req)
+	resp := errorFiller{code, message, innerLevel}.response(req)
+	if offsets, ok := resp.(*kmsg.DescribeShareGroupOffsetsResponse); ok {
+		for _, g := range offsets.Groups {
+			for _, t := range g.Topics {
+				for i := range t.Partitions {
+					t.Partitions[i].StartOffset, t.Partitions[i].LeaderEpoch = -1, 0
+				}
+			}
+		}
+	}
+	return resp
 }
 
 // topicErrors are about one topic or partition in every API.

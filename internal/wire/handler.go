@@ -43,6 +43,9 @@ type Request struct {
 
 	Mode Mode
 
+	// Access is nil unless ACLs restrict the client.
+	Access Access
+
 	// Arrived is when the request arrived, even if it then waited for an earlier
 	// request that a handler delayed with Conn.Wait.
 	Arrived time.Time

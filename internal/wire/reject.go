@@ -34,7 +34,7 @@ func RejectPartitions(req *Request, match func(TopicPartition) bool, code int16,
 func serveWithoutTopics(req *Request, serve func(*Request) Reply) Reply {
 	switch kmsg.Key(req.Body.Key()) {
 	case kmsg.Metadata: // the response still lists the brokers
-	case kmsg.OffsetDelete, kmsg.AlterShareGroupOffsets, kmsg.DeleteShareGroupOffsets: // an error of the group takes precedence
+	case kmsg.OffsetDelete, kmsg.DeleteShareGroupOffsets: // an error of the group takes precedence
 	default:
 		return Reply{}
 	}

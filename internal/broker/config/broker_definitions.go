@@ -12,6 +12,8 @@ import (
 var brokerDefinitions = []definition{
 	{name: "advertised.listeners", kind: list,
 		doc: "The address at which this client reaches the broker."},
+	{name: "authorizer.class.name", kind: text, readOnly: true, check: checkAuthorizer,
+		doc: "The authorizer that applies the ACLs, if any."},
 	{name: "auto.create.topics.enable", kind: boolean, value: "true", readOnly: true,
 		doc: "Whether a Metadata request may create topics."},
 	{name: "broker.id", kind: integer, value: "-1", readOnly: true,

@@ -37,11 +37,14 @@ var connectionDefinitions = newTable("broker", []definition{
 	{name: "connections.max.idle.ms", kind: long},
 	{name: "connections.max.reauth.ms", kind: long, check: atLeast(0)},
 	{name: "max.connections", kind: integer, check: atLeast(1)},
+	{name: "sasl.enabled.mechanisms", kind: list},
+	{name: "super.users", kind: text, check: checkSuperusers},
+	{name: "allow.everyone.if.no.acl.found", kind: boolean},
 })
 
 // effective has the names of the other configs that change what the broker does.
 var effective = strings.Fields(`
-	node.id auto.create.topics.enable num.partitions transaction.max.timeout.ms
+	node.id auto.create.topics.enable num.partitions transaction.max.timeout.ms authorizer.class.name
 	group.min.session.timeout.ms group.max.session.timeout.ms
 
 	log.retention.ms log.retention.minutes log.retention.hours log.retention.bytes

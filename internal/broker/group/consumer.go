@@ -206,14 +206,14 @@ func (g *consumerGroup) subscription(m *consumerMember) (topics []Topic) {
 
 // updateTopics takes a newer snapshot of the topics. It reports whether that
 // changes what members are subscribed to.
-func (g *consumerGroup) updateTopics(topics *Topics) bool {
+func (g *consumerGroup) updateTopics(topics *Topics, mayDescribe func(string) bool) bool {
 	if topics.version <= g.topics.version {
 		return false
 	}
 	g.topics = topics
 	changed := false
 	for regex, before := range g.regexes {
-		g.regexes[regex] = topics.matching(regex)
+		g.regexes[regex] = topics.matching(regex, mayDescribe)
 		changed = changed || !slices.Equal(before, g.regexes[regex])
 	}
 	return g.updateSubscribedTopics() || changed

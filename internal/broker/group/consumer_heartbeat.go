@@ -28,12 +28,13 @@ type ConsumerHeartbeatRequest struct {
 	Epoch                int32 // of the member; 0 joins, -1 leaves, -2 leaves temporarily
 	InstanceID, RackID   *string
 	ClientID, ClientHost string
-	RebalanceTimeout     time.Duration    // to revoke partitions; negative if omitted
-	SubscribedTopics     []string         // nil if omitted
-	Regex                *string          // of topic names (RE2); nil if omitted
-	Assignor             *string          // nil if omitted
-	Owned                []TopicPartition // the partitions that the member reads; nil if omitted
-	ServerAssignsID      bool             // a new member has no id yet (version 0)
+	RebalanceTimeout     time.Duration           // to revoke partitions; negative if omitted
+	SubscribedTopics     []string                // nil if omitted
+	MayDescribe          func(topic string) bool // limits the topics of regular expressions; nil for no limit
+	Regex                *string                 // of topic names (RE2); nil if omitted
+	Assignor             *string                 // nil if omitted
+	Owned                []TopicPartition        // the partitions that the member reads; nil if omitted
+	ServerAssignsID      bool                    // a new member has no id yet (version 0)
 
 	Topics         *Topics       // the present topics
 	SessionTimeout time.Duration // the group config consumer.session.timeout.ms; 0 for the default
@@ -157,7 +158,7 @@ func (g *consumerGroup) heartbeat(r *ConsumerHeartbeatRequest) (ConsumerHeartbea
 	}
 	before := m.assigned
 	isNewRegex, changed := g.update(m, r)
-	g.updateEpochs(r.Topics, changed)
+	g.updateEpochs(r.Topics, r.MayDescribe, changed)
 	g.reconcile(m, r.Owned)
 	g.restartSession(m)
 	resp := ConsumerHeartbeatResponse{MemberID: m.id, Epoch: m.epoch}
@@ -165,7 +166,7 @@ func (g *consumerGroup) heartbeat(r *ConsumerHeartbeatRequest) (ConsumerHeartbea
 		resp.Assignment = m.assigned.byTopic()
 	}
 	if isNewRegex { // as in Kafka, it has no effect on this response yet
-		g.regexes[m.regex] = g.topics.matching(m.regex)
+		g.regexes[m.regex] = g.topics.matching(m.regex, r.MayDescribe)
 		if g.updateSubscribedTopics() || len(g.regexes[m.regex]) > 0 {
 			g.epoch++
 		}
@@ -175,8 +176,8 @@ func (g *consumerGroup) heartbeat(r *ConsumerHeartbeatRequest) (ConsumerHeartbea
 
 // updateEpochs starts a group epoch if members or topics have changed, and computes
 // its target assignment if it is time for one.
-func (g *consumerGroup) updateEpochs(topics *Topics, membersChanged bool) {
-	if g.updateTopics(topics) || membersChanged {
+func (g *consumerGroup) updateEpochs(topics *Topics, mayDescribe func(string) bool, membersChanged bool) {
+	if g.updateTopics(topics, mayDescribe) || membersChanged {
 		g.updateSubscribedTopics()
 		g.epoch++
 	}

@@ -170,7 +170,7 @@ func (g *consumerGroup) streamsHeartbeat(m *consumerMember, r *StreamsHeartbeatR
 	_, changed := g.update(m, common)
 	changed = changed || m.streams.processID != before.processID || s.standbys != r.Standbys
 	s.standbys, s.interval = r.Standbys, r.AssignmentInterval
-	g.updateEpochs(r.Topics, changed)
+	g.updateEpochs(r.Topics, nil, changed)
 	g.reconcile(m, common.Owned)
 	g.restartSession(m)
 

@@ -28,15 +28,16 @@ type Topic struct {
 	Partitions int32
 }
 
-// matching returns the names that a regular expression matches completely, sorted.
-func (t *Topics) matching(regex string) []string {
+// matching returns the names that a regular expression matches completely, sorted. As in Kafka, the permissions of the member
+// whose heartbeat finds them apply to the whole group. mayDescribe may be nil.
+func (t *Topics) matching(regex string, mayDescribe func(string) bool) []string {
 	names := []string{}
 	re, err := regexp.Compile("^(?:" + regex + ")$")
 	if err != nil {
 		return names
 	}
 	for name := range t.byName {
-		if re.MatchString(name) {
+		if re.MatchString(name) && (mayDescribe == nil || mayDescribe(name)) {
 			names = append(names, name)
 		}
 	}

@@ -22,7 +22,23 @@ type memory struct {
 }
 
 // NewMemory returns brokers in memory.
-func NewMemory(o broker.Options) Backend { return &memory{Broker: broker.New(o), log: o.Log} }
+func NewMemory(o broker.Options) Backend {
+	m := &memory{Broker: broker.New(o), log: o.Log}
+	if o.Configs.HasAuthorizer() {
+		return &authorized{m, m.Authorized()}
+	}
+	return m
+}
+
+// authorized is a backend with ACLs. The clients of OpenClient bypass them.
+type authorized struct {
+	*memory
+	handler wire.Handler
+}
+
+func (a *authorized) Handle(ctx context.Context, req *wire.Request) wire.Reply {
+	return a.handler.Handle(ctx, req)
+}
 
 func (m *memory) Attach(j *journal.Journal, s *wire.Server, _ *fault.Injector) {
 	m.journal, m.server = j, s

@@ -112,7 +112,7 @@ func (s *Session) Handshake(mechanism string, version int16, now time.Time) *ker
 		}
 		s.reauthenticated, s.previousMechanism = now, s.mechanism
 	}
-	if !slices.Contains(Mechanisms(), mechanism) {
+	if !slices.Contains(s.users.Mechanisms(), mechanism) {
 		return kerr.UnsupportedSaslMechanism
 	}
 	s.stage, s.mechanism, s.rawTokens, s.exchange = awaitToken, mechanism, version == 0, s.users.newExchange(mechanism)

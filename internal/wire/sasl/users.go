@@ -16,6 +16,8 @@ type Users struct {
 	// set before the first session.
 	Lifetime time.Duration
 
+	disabled []string // mechanisms; see Enable
+
 	mu    sync.RWMutex
 	users map[string]*user
 }
@@ -29,6 +31,16 @@ type user struct {
 
 // NewUsers returns a set without users.
 func NewUsers() *Users { return &Users{users: map[string]*user{}} }
+
+// Enable disables all other mechanisms (sasl.enabled.mechanisms). It has to be called before the first session.
+func (u *Users) Enable(mechanisms []string) {
+	u.disabled = slices.DeleteFunc(Mechanisms(), func(m string) bool { return slices.Contains(mechanisms, m) })
+}
+
+// Mechanisms returns the mechanisms with which clients may authenticate.
+func (u *Users) Mechanisms() []string {
+	return slices.DeleteFunc(Mechanisms(), func(m string) bool { return slices.Contains(u.disabled, m) })
+}
 
 // Set adds a user, or replaces the credentials of one. A user without a password authenticates with an
 // unsecured OAUTHBEARER token.

@@ -1,0 +1,57 @@
+package config
+
+import "strings"
+
+// This file has the broker configs of the authorizer and of SASL.
+
+// StandardAuthorizer is the value of authorizer.class.name that turns ACLs on.
+const StandardAuthorizer = "org.apache.kafka.metadata.authorizer.StandardAuthorizer"
+
+// zooKeeperAuthorizer decides in the same way, in Kafka before version 4.
+const zooKeeperAuthorizer = "kafka.security.authorizer.AclAuthorizer"
+
+func checkAuthorizer(class string) string {
+	if class != "" && class != StandardAuthorizer && class != zooKeeperAuthorizer {
+		return "Fencepost has only " + StandardAuthorizer
+	}
+	return ""
+}
+
+func checkSuperusers(value string) string {
+	for _, principal := range splitSuperusers(value) {
+		if !strings.Contains(principal, ":") {
+			return "want principals with semicolons between them, such as User:admin;User:ANONYMOUS"
+		}
+	}
+	return ""
+}
+
+// splitSuperusers splits at semicolons, because the subject of a certificate has commas.
+func splitSuperusers(value string) (principals []string) {
+	for principal := range strings.SplitSeq(value, ";") {
+		if principal = strings.TrimSpace(principal); principal != "" {
+			principals = append(principals, principal)
+		}
+	}
+	return principals
+}
+
+// HasAuthorizer reports whether ACLs apply.
+func (s Static) HasAuthorizer() bool { return s["authorizer.class.name"] != "" }
+
+// Superusers returns the principals of super.users.
+func (s Static) Superusers() []string { return splitSuperusers(s["super.users"]) }
+
+// AddSuperuser adds a principal to super.users.
+func (s Static) AddSuperuser(principal string) {
+	s["super.users"] = strings.Join(append(s.Superusers(), principal), ";")
+}
+
+// AllowsIfNoACL returns allow.everyone.if.no.acl.found.
+func (s Static) AllowsIfNoACL() bool { return s["allow.everyone.if.no.acl.found"] == "true" }
+
+// Mechanisms returns sasl.enabled.mechanisms, and whether it is set.
+func (s Static) Mechanisms() (_ []string, isSet bool) {
+	value, isSet := s["sasl.enabled.mechanisms"]
+	return splitList(value), isSet
+}
