@@ -108,7 +108,10 @@ var sweeps = map[string]struct {
 	"forgets them, fatal allowed":        {produce: forgetsSequences(true), only: metadata, option: kafkatest.SweepAllow("fatal"), want: []string{"falsely acknowledged: "}},
 	"keeps its sequence numbers":         {produce: forgetsSequences(false), only: metadata, passes: true, want: []string{`exactly once: with the fault "hide after produce`}},
 	"drops a record of an unknown topic": {produce: threeOrders(ignoreError, kgo.UnknownTopicRetries(0)), only: metadata, want: []string{"missing: "}},
-	"drops it, fatal allowed":            {produce: threeOrders(ignoreError, kgo.UnknownTopicRetries(0)), only: metadata, option: kafkatest.SweepAllow("fatal=missing"), passes: true},
+	"a dead letter for an unknown topic": {
+		produce: threeOrders(resendsAs(deadLetter), kgo.UnknownTopicRetries(0)), broker: wide, only: metadata, want: []string{`UNDECIDED: with the fault "hide`},
+	},
+	"drops it, fatal allowed": {produce: threeOrders(ignoreError, kgo.UnknownTopicRetries(0)), only: metadata, option: kafkatest.SweepAllow("fatal=missing"), passes: true},
 
 	"ignores an error in a second topic": {produce: withAudit(ignoreError), broker: wide, only: []string{"produce/before/fatal"}, want: []string{
 		`missing: with the fault "error INVALID_RECORD before produce topic=wide`, `kafkatest.SweepAllow("produce/before/fatal/first-in-wide")`,

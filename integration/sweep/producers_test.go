@@ -122,7 +122,8 @@ func TestSweepCommand(t *testing.T) {
 				if cell.Fault == "long-outage" && cell.Outcome != "program failed" {
 					t.Errorf("%s: outcome %q, want the client's error", cell.Rule, cell.Outcome)
 				}
-				if lostAck := cell.Phase == "after" && !givesUp && cell.API == "produce"; c.broken && lostAck && log != "duplicated" {
+				lostAck := cell.Phase == "after" && cell.API == "produce" && cell.Fault != "metadata"
+				if c.broken && lostAck && !givesUp && log != "duplicated" {
 					t.Errorf("%s without idempotence: the log is %q", cell.Rule, log)
 				}
 			}

@@ -78,12 +78,12 @@ func matchesUnknownTopic(c cell.Cell, pattern string) bool {
 	if c.Fault != cell.Metadata {
 		return false
 	}
-	return matchesProduce(pattern, cell.Before, cell.Fatal) || matchesProduce(pattern, cell.Before, cell.Outage)
+	return slices.ContainsFunc([]string{cell.Fatal, cell.Outage, cell.LongOutage}, func(fault string) bool { return matchesProduce(pattern, cell.Before, fault) })
 }
 
 // lossesAmong returns the outcomes of a send that has failed, as far as a selector has them, for any cell.
 func lossesAmong(s Selector) (all []Selector) {
-	for _, loss := range []cell.Outcome{cell.Missing, cell.Lost, cell.WrongCount} {
+	for _, loss := range []cell.Outcome{cell.Missing, cell.Lost, cell.WrongCount, cell.Undecided} {
 		if s.Outcome == "" || s.Outcome == loss {
 			all = append(all, Selector{"*", loss})
 		}

@@ -44,10 +44,11 @@ func Judge(c cell.Cell, end End, v *verdict.Report, promise verdict.Promise) (o 
 		}
 	}
 	o = outcomeOfFailure(c, end, v, promise)
-	if IsCombined(c) && !end.Failed() {
+	mayFailSend := IsCombined(c) || c.Fault == cell.Metadata // see matchesUnknownTopic
+	if mayFailSend && !end.Failed() {
 		return judgeSuccess(o, v, promise)
 	}
-	if IsCombined(c) && mayOnlyLookRepeated(o, v) {
+	if mayFailSend && mayOnlyLookRepeated(o, v) {
 		return cell.ProgramFailed, false
 	}
 	if IsLenient(c) && slices.Contains(harmlessOutcomes, o) {

@@ -7,7 +7,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/verdict"
 )
 
-// This file has what differs in the combined cells, in which a send fails for good.
+// This file has what differs in the cells in which a send may fail for good: the combined ones, and metadata.
 
 // judgeSuccess judges a program that has reported a success, although its verdict has not passed. o is the worst outcome of that verdict.
 func judgeSuccess(o cell.Outcome, v *verdict.Report, promise verdict.Promise) (_ cell.Outcome, breaks bool) {
