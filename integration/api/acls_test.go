@@ -135,8 +135,8 @@ func TestVerdictOfDeniedBatch(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if text := v.String(); !strings.Contains(text, "rejected with TOPIC_AUTHORIZATION_FAILED") {
-		t.Errorf("the verdict does not name the denial:\n%s", text)
+	if text := v.String(); !strings.Contains(text, "rejected with TOPIC_AUTHORIZATION_FAILED") || strings.Contains(text, "caused by") {
+		t.Errorf("the verdict does not name the denial as the only cause:\n%s", text)
 	}
 }
 

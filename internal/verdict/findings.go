@@ -250,6 +250,9 @@ var responses = [...]string{facts.Success: "success", facts.Closed: "connection_
 // cause returns the fault rule that caused the finding. For a duplicate it is the first rule that made
 // the client send the record again. For other findings it is the last rule that fired on the record.
 func (p *problem) cause() (rule string) {
+	if last := &p.copies[len(p.copies)-1]; p.kind == Missing && last.cause() == "" && wire.IsDenial(last.Code) {
+		return "" // the ACLs reject the record, whatever has happened to earlier attempts
+	}
 	var onStored, derived string
 	for i := range p.copies {
 		c := &p.copies[i]

@@ -1,6 +1,11 @@
 package wire
 
-import "github.com/twmb/franz-go/pkg/kmsg"
+import (
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
 
 // An Access is what the ACLs allow to the sender of a request. The broker asks it about the topics that a request reaches
 // without their names, such as those of a regular expression or of a share session.
@@ -15,3 +20,8 @@ const TopicDenied = "Topic authorization failed."
 func (r *Request) MayUse(op kmsg.ACLOperation, topic string) bool {
 	return r.Access == nil || r.Access.MayUse(op, topic)
 }
+
+var denials = codesOfErrors(kerr.TopicAuthorizationFailed, kerr.GroupAuthorizationFailed, kerr.ClusterAuthorizationFailed, kerr.TransactionalIDAuthorizationFailed)
+
+// IsDenial reports whether an error means that the client lacks a permission.
+func IsDenial(code int16) bool { return slices.Contains(denials, code) }
