@@ -51,9 +51,9 @@ func wantReadACLs(t *testing.T, b *testBroker, topics ...string) {
 	want(t, "ACLs", fmt.Sprint(b.acls.All()), fmt.Sprint(all))
 }
 
-// TestFormat3 has ACLs in a snapshot and in a log.
-func TestFormat3(t *testing.T) {
-	testFormat(t, "../saved/testdata/format3", func(t *testing.T, path string) {
+// TestFormat2WithACLs has ACLs in a snapshot and in a log.
+func TestFormat2WithACLs(t *testing.T) {
+	testFormat(t, "../saved/testdata/format2-acls", func(t *testing.T, path string) {
 		b, c, stop := startIn(t, path, withAuthorizer(readACL("option")))
 		c.createReadACLs(notUTF8, "deleted")
 		want(t, "snapshot", b.snapshot(), nil)

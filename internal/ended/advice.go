@@ -35,15 +35,13 @@ func AdviceAfterFailure(c cell.Cell, client verdict.Library) string {
 // AllowFailure is the allowance for a program that may give up after any fault. It allows no duplicate, and no loss that the program does not report.
 const AllowFailure = "*=" + string(cell.ProgramFailed)
 
-const ifLeaderMayLose = "if records may be lost with a leader"
-
-// OrAllowLose ends the advice against acks=1.
-const OrAllowLose = "; " + ifLeaderMayLose + ", use --allow " + cell.Lose
+// IfLeaderMayLose is the condition on which acks=1 is a choice.
+const IfLeaderMayLose = "if records may be lost with a leader"
 
 // AllowChoice returns the allowance for a loss that a program may have chosen, and the condition for it in words. ok is false in other cells.
 func AllowChoice(c cell.Cell, o cell.Outcome) (allowance, condition string, ok bool) {
 	if c.Fault == cell.Lose && (o == cell.OutcomeOfKind(verdict.FalselyAcknowledged) || o == cell.Lost) {
-		return cell.Lose, ifLeaderMayLose, true
+		return cell.Lose, IfLeaderMayLose, true
 	}
 	topic, isInTopic := strings.CutPrefix(c.Position, cell.FirstIn)
 	if c.Fault == cell.Fatal && isInTopic && (o == cell.Missing || o == cell.Lost) {

@@ -6,6 +6,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/ended"
 	"github.com/fencepostmq/fencepost/internal/lists"
+	"github.com/fencepostmq/fencepost/internal/sweep/judge"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge/cause"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
@@ -81,7 +82,7 @@ var loseFault = &Fault{
 		if !e.IsLoss() || e.FailedBefore() {
 			return nil
 		}
-		return &cause.Cause{Text: e.Missing() + ", because the leader had acknowledged the output before a follower had it", Mistake: cause.WeakAcks, Advice: "use acks=all" + ended.OrAllowLose}
+		return &cause.Cause{Text: e.Missing() + ", because the leader had acknowledged the output before a follower had it", Mistake: cause.WeakAcks, Advice: "use acks=all" + judge.OrAllowLose}
 	},
 }
 

@@ -86,6 +86,9 @@ func judgeEnded(decision *Decision, r *recording.Recording, b *baseline.Baseline
 	}
 }
 
+// OrAllowLose ends the advice against acks=1.
+const OrAllowLose = "; " + ended.IfLeaderMayLose + ", use --allow " + cell.Lose
+
 // offerChoice adds to the advice for a loss the flag for a program that has chosen it.
 func offerChoice(p *Problem, c cell.Cell) {
 	if allowance, condition, ok := ended.AllowChoice(c, p.Outcome); ok && p.Advice != "" {

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/fencepostmq/fencepost/internal/cell"
-	"github.com/fencepostmq/fencepost/internal/ended"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare/state"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge/cause"
@@ -46,7 +45,7 @@ func (end *endState) cureForMissing(request int, sink string, w writer, has []st
 	case !w.isKnown:
 		return cause.Cause{}
 	case end.rec.Cell.Fault == cell.Lose && phrase.IsTopic(sink):
-		return w.cure(cause.WeakAcks, "use acks=all: the leader had acknowledged the record before a follower had it"+ended.OrAllowLose)
+		return w.cure(cause.WeakAcks, "use acks=all: the leader had acknowledged the record before a follower had it"+OrAllowLose)
 	case w.isConsumer:
 		return end.cureForConsumer(request, w)
 	case w.isRelay && phrase.IsTopic(sink):
