@@ -83,8 +83,7 @@ func Listener(listen func(network, address string) (net.Listener, error), ports 
 		if listen == nil {
 			return errors.New("invalid function for Listener: it is nil")
 		}
-		custom := &listener.Custom{Listen: listen, Ports: slices.Clone(ports)}
-		c.Listen = append(c.Listen, server.ListenAddress{Address: custom.Address(0), Custom: custom})
+		c.AddListener(&listener.Custom{Listen: listen, Ports: slices.Clone(ports)})
 		return nil
 	}
 }

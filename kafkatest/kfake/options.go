@@ -13,6 +13,7 @@ import (
 
 	configs "github.com/fencepostmq/fencepost/internal/broker/config"
 	"github.com/fencepostmq/fencepost/internal/server"
+	"github.com/fencepostmq/fencepost/internal/server/listener"
 	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/twmb/franz-go/pkg/kversion"
 )
@@ -53,12 +54,7 @@ var defaults = []kafkatest.Option{
 
 // options returns the options for kafkatest.Run.
 func (s *settings) options() []kafkatest.Option {
-	all := append(slices.Clone(defaults), kafkatest.Brokers(cmp.Or(len(s.ports), s.brokers)), s.security.apply)
-	if s.listen != nil {
-		all = append(all, kafkatest.Listener(s.listen, s.ports...))
-	} else if len(s.ports) > 0 {
-		all = append(all, kafkatest.Listener(net.Listen, s.ports...))
-	}
+	all := append(slices.Clone(defaults), kafkatest.Brokers(cmp.Or(len(s.ports), s.brokers)), s.addListener, s.security.apply)
 	if needsKafka39(s.versions) {
 		all = append(all, kafkatest.KafkaVersion("3.9"))
 	}
@@ -66,6 +62,13 @@ func (s *settings) options() []kafkatest.Option {
 		all = append(all, kafkatest.Topic(name, int(partitionsOrDefault(s.topics[name]))))
 	}
 	return append(all, s.further...)
+}
+
+// addListener is an option of kafkatest. It does not ask for ports that follow each other: Linux gives every second port to clients,
+// so after some thousand tests, the neighbor of each free port is in TIME_WAIT.
+func (s *settings) addListener(c *server.Config) error {
+	c.AddListener(&listener.Custom{Listen: s.listen, Ports: s.ports})
+	return nil
 }
 
 // partitionsOrDefault returns Kafka's -1 for each number that kfake takes for the default.

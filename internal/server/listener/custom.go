@@ -7,10 +7,10 @@ import (
 	"sync"
 )
 
-// A Custom opens the ports of an Address with a user's function. They need not follow each other, nor be those of the system.
+// A Custom opens a port for each broker by itself, perhaps with a user's function. They need not follow each other, nor be those of the system.
 type Custom struct {
-	Listen func(network, address string) (net.Listener, error)
-	Ports  []int // one for each broker, or none to let Listen choose
+	Listen func(network, address string) (net.Listener, error) // nil for the ports of the system
+	Ports  []int                                               // one for each broker, or none to let Listen choose
 }
 
 // Address returns the address that the broker with an index asks for.
@@ -23,6 +23,9 @@ func (c *Custom) Address(index int) string {
 }
 
 func (c *Custom) open(address string) (net.Listener, error) {
+	if c.Listen == nil {
+		return net.Listen("tcp", address)
+	}
 	l, err := c.Listen("tcp", address)
 	if err != nil {
 		return nil, err
@@ -79,5 +82,9 @@ func openCustomPort(at Address, index int) (*port, error) {
 		return nil, fmt.Errorf("the function of Listener returned the address %q: want HOST:PORT", l.Addr())
 	}
 	at.Advertised.Host, at.Advertised.Port = host, int32(number)
-	return &port{Addr: l.Addr(), advertised: at.Advertised, listener: l, custom: at.Custom}, nil
+	p := &port{Addr: l.Addr(), advertised: at.Advertised, listener: l}
+	if at.Custom.Listen != nil {
+		p.custom = at.Custom
+	}
+	return p, nil
 }

@@ -55,7 +55,7 @@ type Address struct {
 	Address    string
 	Advertised wire.AdvertisedAddr // with Users if clients have to authenticate
 	TLS        bool
-	Custom     *Custom // nil for the ports of the system
+	Custom     *Custom // nil for ports that follow each other
 }
 
 // Listen opens the ports. Serve then accepts connections.
