@@ -19,8 +19,8 @@ import (
 // smallTestName begins the rows about the program in the folder smalltest.
 const smallTestName = "a whole small test"
 
-// smallTests is how often one process repeats the test.
-const smallTests = 200
+// smallTests is how often one process repeats the test. Many more would leave all ports in TIME_WAIT.
+const smallTests = 100
 
 // printSmallTest compares a test that imports kafkatest/kfake with the same test for franz-go's kfake. It builds both in dir.
 func printSmallTest(ctx context.Context, out io.Writer, dir string, rounds, share int) error {

@@ -49,6 +49,7 @@ func (c *Conn) end(f *failure) {
 	c.releaseRequest()
 	c.freeBuffers()
 	c.in.queue.free()
+	c.in.releaseReadBuffer()
 	log := c.server.log.Info
 	if f.reason.isRoutine() {
 		log = c.server.log.Debug

@@ -9,6 +9,7 @@ import (
 	"io"
 	"net"
 	"os"
+	"sync"
 	"sync/atomic"
 	"syscall"
 	"time"
@@ -83,10 +84,21 @@ func rawConn(conn net.Conn) syscall.RawConn {
 	return nil
 }
 
+// readBuffers has the read buffers of connections that have ended. In a small test, they are most of the memory that a broker allocates.
+var readBuffers = sync.Pool{New: func() any { return bufio.NewReaderSize(nil, readAhead) }}
+
+// releaseReadBuffer ends the use of the reader.
+func (r *frameReader) releaseReadBuffer() {
+	r.br.Reset(nil)
+	readBuffers.Put(r.br)
+	r.br = nil
+}
+
 func (r *frameReader) init(s *Server, conn net.Conn, out *responseWriter, u *memoryUser) {
 	r.server, r.conn, r.out, r.user = s, conn, out, u
 	r.raw = rawConn(conn)
-	r.br, r.readLimit = bufio.NewReaderSize(bufferSource{r}, readAhead), readAhead
+	r.br, r.readLimit = readBuffers.Get().(*bufio.Reader), readAhead
+	r.br.Reset(bufferSource{r})
 	r.deadline.set = r.setDeadline
 	r.frameBuffer = newFrameBuffer(s, u)
 	r.queue.memory = reservation{budget: s.queues, user: u}

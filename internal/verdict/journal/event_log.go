@@ -9,19 +9,25 @@ import (
 type eventLog struct {
 	count      uint64  // events ever
 	ring       []Event // the newest; the zero value is no event
+	maxRecent  int     // the length to which ring grows. Most tests have only a few events
 	position   int     // in ring, of the next event
 	notable    []Event // not routine, in order
 	maxNotable int
 }
 
 // next returns memory for the next event.
-func (r *eventLog) next() *Event { return &r.ring[r.position] }
+func (r *eventLog) next() *Event {
+	if r.position == len(r.ring) {
+		r.ring = append(r.ring, Event{})
+	}
+	return &r.ring[r.position]
+}
 
 // add gives the event in next its number.
 func (r *eventLog) add(e *Event) {
 	r.count++
 	e.Number = r.count
-	if r.position++; r.position == len(r.ring) {
+	if r.position++; r.position == r.maxRecent {
 		r.position = 0
 	}
 	if !e.isRoutine() && len(r.notable) < r.maxNotable {
