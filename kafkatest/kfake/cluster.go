@@ -29,6 +29,7 @@ type Cluster struct {
 	server   *server.Server
 	memory   *broker.Broker
 	controls controls
+	faults   faults
 	closing  sync.Once
 	removing sync.Mutex // keeps two calls of RemoveNode from removing the last two brokers
 }
@@ -37,8 +38,9 @@ type Cluster struct {
 func NewCluster(opts ...Opt) (*Cluster, error) {
 	s := newSettings(opts)
 	c := &Cluster{controls: controls{turn: make(chan struct{}, 1), closed: make(chan struct{})}}
-	wrap := func(next wire.Handler, _ *server.Server) wire.Handler {
-		return limitVersions(next, s.versions)
+	wrap := func(next wire.Handler, parts *server.Server) wire.Handler {
+		c.faults.next, c.faults.topicName = next, parts.Backend.TopicName
+		return limitVersions(&c.faults, s.versions)
 	}
 	var err error
 	c.Broker, err = kafkatest.Run(append(s.options(), func(config *server.Config) error {

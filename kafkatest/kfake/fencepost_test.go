@@ -6,8 +6,10 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"github.com/fencepostmq/fencepost/internal/wire"
 	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/fencepostmq/fencepost/kafkatest/kfake"
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -21,6 +23,28 @@ func TestVerdict(t *testing.T) {
 		r.Broker.CheckExactlyOnce(t, "orders")
 		want(t, "rules that have not fired", len(r.Broker.Unfired()), 0)
 	}, kfake.With(kafkatest.Fault("error REQUEST_TIMED_OUT after produce")))
+	virtually(t, "a duplicate by a Fault", func(t *testing.T, r rig) {
+		r.Fault(kfake.Fault{Keys: produce, Err: kerr.RequestTimedOut})
+		must(t, r.send(r.client(kgo.DisableIdempotentWrite())))
+		v, err := r.Broker.Verdict(r.ctx)
+		must(t, err)
+		want(t, "state", v.State, kafkatest.NotExactlyOnce)
+		wantText(t, v.Topics[0], "kfake.Fault")
+	})
+}
+
+func TestFaultInEachAPI(t *testing.T) {
+	virtually(t, "with an empty request", func(t *testing.T, r rig) {
+		broker := r.client().SeedBrokers()[0]
+		for _, api := range wire.APIs() {
+			for _, err := range []*kerr.Error{kerr.RequestTimedOut, kerr.PolicyViolation} {
+				h := r.Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.Key(api.Key)}, Err: err})
+				if _, failure := broker.Request(r.ctx, kmsg.RequestForKey(api.Key)); failure != nil || h.Hits() != 1 {
+					t.Errorf("%s with %s: got %v and %d hits, want a response and 1", api.Name, err.Message, failure, h.Hits())
+				}
+			}
+		}
+	})
 }
 
 func wantText(t *testing.T, got any, part string) {
@@ -45,6 +69,9 @@ func TestNothingIsIgnored(t *testing.T) {
 	} {
 		wantText(t, recovered(func() { kfake.MustCluster(opt).Close() }), part)
 	}
+	wantText(t, recovered(func() {
+		kfake.MustCluster(kfake.EnableACLs(), kfake.User("PLAIN", "ana", "secret", kfake.ACL{})).Close()
+	}), "want a Pattern")
 	virtually(t, "a group config", func(t *testing.T, r rig) {
 		wantText(t, recovered(func() { r.SetGroupConfigs("billing", map[string]string{"misspelt": "1"}) }), "misspelt")
 	})

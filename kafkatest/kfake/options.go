@@ -54,7 +54,8 @@ var defaults = []kafkatest.Option{
 
 // options returns the options for kafkatest.Run.
 func (s *settings) options() []kafkatest.Option {
-	all := append(slices.Clone(defaults), kafkatest.Brokers(cmp.Or(len(s.ports), s.brokers)), s.addListener, s.security.apply)
+	all := append(slices.Clone(defaults), kafkatest.Brokers(cmp.Or(len(s.ports), s.brokers)), s.addListener)
+	all = append(all, s.security.options()...)
 	if needsKafka39(s.versions) {
 		all = append(all, kafkatest.KafkaVersion("3.9"))
 	}
@@ -103,7 +104,7 @@ func TLS(config *tls.Config) Opt {
 // ClusterID sets the id of the cluster. The default is "kfake".
 func ClusterID(id string) Opt {
 	if id == "" {
-		return invalid(errors.New("invalid ClusterID: it is empty"))
+		return With(failing(errors.New("invalid ClusterID: it is empty")))
 	}
 	return With(kafkatest.BrokerConfig("cluster.id=" + id))
 }
@@ -143,7 +144,7 @@ func BrokerConfigs(values map[string]string) Opt {
 		}
 	}
 	if warning := configs.Warning(all); warning != "" {
-		return invalid(errors.New("invalid BrokerConfigs: remove the " + warning))
+		return With(failing(errors.New("invalid BrokerConfigs: remove the " + warning)))
 	}
 	return With(options...)
 }
@@ -158,5 +159,5 @@ func millis(config string, d time.Duration) Opt {
 	return With(kafkatest.BrokerConfig(config + "=" + strconv.FormatInt(d.Milliseconds(), 10)))
 }
 
-// invalid returns an option that makes NewCluster fail.
-func invalid(err error) Opt { return With(func(*server.Config) error { return err }) }
+// failing returns an option that makes NewCluster return an error.
+func failing(err error) kafkatest.Option { return func(*server.Config) error { return err } }

@@ -100,6 +100,31 @@ func TestSASL(t *testing.T) {
 	want(t, "an unknown mechanism fails", err != nil, true)
 }
 
+func TestACLs(t *testing.T) {
+	as := func(r rig, user string) *kgo.Client {
+		return r.client(kgo.SASL(plain.Auth{User: user, Pass: "secret"}.AsMechanism()))
+	}
+	write := kfake.ACL{Resource: kmsg.ACLResourceTypeTopic, Name: "ord", Pattern: kmsg.ACLResourcePatternTypePrefixed, Operation: kmsg.ACLOperationWrite, Allow: true}
+	notOrders := kfake.ACL{Resource: kmsg.ACLResourceTypeTopic, Name: "orders", Pattern: kmsg.ACLResourcePatternTypeLiteral, Operation: kmsg.ACLOperationWrite}
+	users := []kfake.Opt{
+		kfake.EnableSASL(), kfake.Superuser("PLAIN", "admin", "secret"), kfake.User("PLAIN", "guest", "secret"),
+		kfake.User("PLAIN", "writer", "secret", write), kfake.User("PLAIN", "denied", "secret", write, notOrders),
+	}
+	virtually(t, "apply", func(t *testing.T, r rig) {
+		must(t, r.send(as(r, "admin")))
+		must(t, r.send(as(r, "writer")))
+		wantError(t, "with a Deny", r.send(as(r, "denied")), kerr.TopicAuthorizationFailed)
+		wantError(t, "without ACLs", r.send(as(r, "guest")), kerr.TopicAuthorizationFailed)
+		must(t, r.CreateTopic("prices", 1, nil))
+
+		acls := kadm.NewACLs().Allow("User:guest").AllowHosts("*").Topics("orders").ResourcePatternType(kadm.ACLPatternLiteral).Operations(kadm.OpWrite)
+		_, err := kadm.NewClient(as(r, "admin")).CreateACLs(r.ctx, acls)
+		must(t, err)
+		must(t, r.send(as(r, "guest")))
+	}, append(users, kfake.EnableACLs())...)
+	virtually(t, "are off by default", func(t *testing.T, r rig) { must(t, r.send(as(r, "denied"))) }, users...)
+}
+
 func TestTLS(t *testing.T) {
 	web := httptest.NewTLSServer(nil) // for its certificate
 	web.Close()
