@@ -34,7 +34,7 @@ func TestInMemoryCompression(t *testing.T) {
 	}
 }
 
-// docs/kfake.md has this difference, and its remedy.
+// docs/go-test.md has this difference, and its remedy.
 func TestTodayInVirtualTime(t *testing.T) {
 	today := time.Now()
 	for config, want := range map[string]error{
