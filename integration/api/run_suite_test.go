@@ -38,6 +38,7 @@ func TestRunSuite(t *testing.T) {
 		"a doubt with Strict":             {"-test.run=EqualRecords", []string{lostAck, "STRICT=1"}, 1, `FAILED: orders fails the strict check`},
 		"RunT fails its test":             {"-test.run=WrongWithT$|Right", []string{lostAck}, 1, `^--- FAIL: TestWrongWithT .*\n.*FAILED: orders .*\n +duplicated (.*\n)+FAIL\nRunSuite`},
 		"Run fails the run":               {"-test.run=WrongWithoutT|Right", []string{lostAck}, 1, `^PASS\nfencepost: FAILED in TestWrongWithoutT` + duplicate},
+		"kfake fails the run":             {"-test.run=WrongWithKfake", []string{lostAck}, 1, `FAILED in TestWrongWithKfake` + duplicate},
 		"never closed":                    {"-test.run=NeverClosed$", []string{lostAck}, 1, `FAILED in the broker that TestWrongNeverClosed \(suite_test.go:\d+\) has left open: .*\n  duplicated `},
 		"never closed in a bubble":        {"-test.run=NeverClosedInBubble", []string{lostAck}, 1, `FAILED in the broker that TestWrongNeverClosedInBubble .*\n  duplicated `},
 		"in a bubble of a subtest":        {"-test.run=WrongInBubble", []string{lostAck}, 1, `FAILED in TestWrongInBubble` + duplicate},

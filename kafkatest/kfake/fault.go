@@ -61,8 +61,11 @@ type faults struct {
 }
 
 // Fault adds faults. If several match the same thing, the one that was added first applies. No fault sees a request that a
-// control function has handled.
+// control function has handled. A fault that does more than observe replaces the rules of [kafkatest.RunSuite] in this cluster.
 func (c *Cluster) Fault(added ...Fault) *FaultHandle {
+	if slices.ContainsFunc(added, func(f Fault) bool { return !f.Observe }) {
+		c.server.Faults.Unshare()
+	}
 	fs := &c.faults
 	h := &FaultHandle{of: fs}
 	fs.mu.Lock()

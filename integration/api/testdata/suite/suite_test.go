@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost/kafkatest"
+	"github.com/fencepostmq/fencepost/kafkatest/kfake"
 	"github.com/fencepostmq/fencepost/virtual"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -129,6 +130,23 @@ func TestRightOwnDuplicate(t *testing.T) {
 	defer b.Close()
 	send(b, plain)
 	wantRecords(t, b, 2)
+}
+
+func TestRightFaultOfKfake(t *testing.T) {
+	t.Parallel()
+	c := kfake.MustCluster(kfake.SeedTopics(1, "orders"))
+	defer c.Close()
+	c.Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.Produce}, Err: kerr.NotEnoughReplicas})
+	send(c.Broker, plain)
+	wantRecords(t, c.Broker, 1)
+	send(c.Broker, plain)
+	wantRecords(t, c.Broker, 2)
+}
+
+func TestWrongWithKfake(*testing.T) {
+	c := kfake.MustCluster(kfake.SeedTopics(1, "orders"))
+	defer c.Close()
+	send(c.Broker, plain)
 }
 
 func TestRightInterceptedDuplicate(t *testing.T) {
