@@ -23,7 +23,7 @@ import (
 //   - Topics have names up to version 9, and ids from version 10 on.
 //
 // Differences from Apache Kafka:
-//   - Offsets expire only by the retention time of versions 2 to 4, and already when the last member leaves.
+//   - Offsets expire only by the retention time of versions 2 to 4, and already when the last member leaves or the first joins.
 //   - There is a limit for offsets (POLICY_VIOLATION); see package group.
 
 const (

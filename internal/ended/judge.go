@@ -48,6 +48,9 @@ func Judge(c cell.Cell, end End, v *verdict.Report, promise verdict.Promise) (o 
 	if mayFailSend && !end.Failed() {
 		return judgeSuccess(o, v, promise)
 	}
+	if c.Fault == cell.Fatal && !end.Failed() && o == cell.Missing && mayHaveReplaced(v) { // as by a dead letter
+		return judgeSuccess(o, v, promise)
+	}
 	if mayFailSend && mayOnlyLookRepeated(o, v) {
 		return cell.ProgramFailed, false
 	}

@@ -31,6 +31,8 @@ func TestJudge(t *testing.T) {
 		{"a failure and fewer records", cell.Drop, failed, verdictWith(wrongCount), cell.ProgramFailed, true},
 		{"a failure and a duplicate, which the user does not know", cell.Drop, failed, verdictWith(missing, duplicated), cell.Duplicated, true},
 		{"a false acknowledgement after a fatal error", cell.Fatal, failed, verdictWith(verdict.FalselyAcknowledged), "falsely acknowledged", true},
+		{"a rejected record that is missing", cell.Fatal, ok, inTopics(1, missing), "missing", true},
+		{"the same beside a new topic, as of dead letters", cell.Fatal, ok, inTopics(2, missing), cell.Undecided, false},
 		{"a missing record", cell.Drop, ok, verdictWith(missing), "missing", true},
 		{"fewer records than without faults", cell.Drop, ok, verdictWith(wrongCount), "wrong count", true},
 		{"an unconfirmed record", cell.Drop, ok, verdictWith(unconfirmed), "unconfirmed", true},
@@ -69,4 +71,13 @@ func verdictWith(kinds ...verdict.Kind) verdict.Report {
 		t.Totals[k] = 1
 	}
 	return verdict.Report{State: t.State, Topics: []verdict.Topic{t}}
+}
+
+// inTopics is verdictWith for a run that has written to some topics, none of which is counted.
+func inTopics(n int, kinds ...verdict.Kind) verdict.Report {
+	v := verdictWith(kinds...)
+	for len(v.Topics) < n {
+		v.Topics = append(v.Topics, verdict.Topic{State: verdict.ExactlyOnce})
+	}
+	return v
 }

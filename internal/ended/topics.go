@@ -21,8 +21,8 @@ type Topic struct {
 	Acks1   bool   // one of them had acks=1
 }
 
-// maxTopics is the number of topics that get cells of their own.
-const maxTopics = 11
+// MaxTopics is the number of topics that get cells of their own.
+const MaxTopics = 11
 
 // inEachTopic returns a cell at the first Produce to each of several topics, because only the code for one may have a mistake.
 // No topic is left to the usual cells, because the topics of their requests may differ from run to run.
@@ -30,7 +30,7 @@ func inEachTopic(topics []Topic, phase, fault, action string) (cells []cell.Cell
 	if len(topics) < 2 {
 		return nil
 	}
-	for _, t := range topics[:min(len(topics), maxTopics)] {
+	for _, t := range topics[:min(len(topics), MaxTopics)] {
 		cells = append(cells, cell.New("produce", phase, fault, cell.FirstIn+t.Name, fmt.Sprintf("%s %s produce topic=%s attempt=1", action, phase, t.Pattern)))
 	}
 	return cells
@@ -49,7 +49,7 @@ func metadataCells(topics []Topic) []cell.Cell {
 	if busiest.Batches < 2 {
 		return nil
 	}
-	return []cell.Cell{cell.New("produce", cell.After, cell.Metadata, cell.First, HideAction+" after produce"+onlyIn([]Topic{busiest}, topics)+" attempt=1")}
+	return []cell.Cell{cell.New("produce", cell.After, cell.Metadata, cell.First, HideAction+" after produce"+onlyIn([]Topic{busiest})+" attempt=1")}
 }
 
 // LoseAction loses a batch that was acknowledged with acks=1.
@@ -67,17 +67,18 @@ func loseCells(w Workload, topics []Topic, l Lengths) []cell.Cell {
 	if !CanLose(w, len(weak) > 0) {
 		return nil
 	}
-	return []cell.Cell{cell.New("produce", cell.After, cell.Lose, cell.First, "crash lose "+l.down(w)+" after produce"+onlyIn(weak, topics)+" attempt=1")}
+	return []cell.Cell{cell.New("produce", cell.After, cell.Lose, cell.First, "crash lose "+l.down(w)+" after produce"+onlyIn(weak)+" attempt=1")}
 }
 
-// onlyIn returns the condition of a fault rule for some of all topics. It is "" for none of them, for all, and for a list that is too long.
-func onlyIn(some, all []Topic) string {
+// onlyIn returns the condition of a fault rule for some topics, because a program may also write to ignored ones.
+// It is "" for none, and for a list that is too long.
+func onlyIn(some []Topic) string {
 	var patterns []string
 	for _, t := range some {
 		patterns = append(patterns, t.Pattern)
 	}
 	list := strings.Join(patterns, ",")
-	if len(some) == 0 || len(some) == len(all) || len(list) > fault.MaxRuleLength/2 {
+	if list == "" || len(list) > fault.MaxRuleLength/2 {
 		return ""
 	}
 	return " topic=" + list

@@ -33,7 +33,7 @@ func (o *Options) allTrials(b *baseline.Baseline) ([]trial.Trial, []trial.Untrie
 		}
 	}
 	faults.MarkQuickEnded(all)
-	return all, nil
+	return all, b.Profile.TopicsWithoutCells()
 }
 
 func (o *Options) cellNames(b *baseline.Baseline) (names []string) {

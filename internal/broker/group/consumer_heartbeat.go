@@ -56,6 +56,7 @@ func (c *Coordinator) ConsumerHeartbeat(r ConsumerHeartbeatRequest) (ConsumerHea
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	c.expireLocked(r.Group)
 	g, err := c.heartbeatGroupLocked(Consumer, &r)
 	if err != nil {
 		return ConsumerHeartbeatResponse{}, err

@@ -6,7 +6,8 @@ import (
 )
 
 // An offset expires only if its commit had a retention time, and only while its group has no members. Kafka looks for such offsets
-// in its periodic cleanup, which may come at any moment. So that a test shows the loss, it also comes when the last member leaves.
+// in its periodic cleanup, which may come at any moment. So that a test shows the loss, it also comes when the last member leaves,
+// and before the first one joins.
 
 // expiry returns storedOffset.expires for a commit.
 func expiry(now int64, retentionMillis *int64) int64 {

@@ -39,6 +39,10 @@ func TestExpiry(t *testing.T) {
 			sleep(time.Millisecond),
 			{expireOffsets, ""},
 		}),
+		"when the first member joins": slices.Concat([]step{
+			{commitFor(time.Second.Milliseconds(), "", "t-0=1"), "ok"},
+			sleep(time.Second),
+		}, oneMember, []step{{committed("g"), ""}}),
 		"at the cleanup, if the group never had members": {
 			{commitFor(0, "", "t-0=1"), "ok"},
 			{committed("g"), "t-0=1"},

@@ -137,7 +137,7 @@ func adviceFor(r *recording.Recording, d ended.Decision, v *verdict.Report, b *b
 		}
 		return advice + "; if the program may give up, as at a deadline, use --allow " + text.ShellWord(ended.AllowFailure)
 	case cell.Undecided:
-		return "a record is not stored as it was sent, but another may stand for it. If that is a second attempt with another header or field, " +
+		return "a record is not stored as it was sent, but another may stand for it. If that is a dead letter, allow this outcome. If it is a second attempt with another header or field, " +
 			"name the part that stays with --identity, such as --identity key"
 	case cell.InDoubt:
 		return adviceOnDoubts(v)

@@ -25,8 +25,6 @@ type finisher struct {
 	commits  int
 	progress time.Time // when that number last changed
 	stall    *stallWait
-
-	isRechecked bool // the program has been restarted for pace.Recheck
 }
 
 func (p *Player) newFinisher() *finisher {
@@ -111,7 +109,7 @@ func (f *finisher) situation(v *stage.Snapshot) pace.Situation {
 	s.Unassigned, s.MayFlush, s.Stalled = assignments(v) < p.dueAssignments, f.flushed != v.Fired, p.Rec.Stalled
 	s.FirstPass = s.SinceCommit < patience && !v.HasReadAgain()
 	s.MayKill = p.Trial.MayKill && !p.Rec.Killed
-	s.CannotCommit = !f.isRechecked && p.cannotCommit(v)
+	s.MayNeverCommit = !p.Rec.Rechecked && p.mayNeverCommit(v)
 	s.NeverCommits = p.isLikeUncommitted(v)
 	f.stall.apply(&s, v)
 	if f.lookedAt.After(v.Active) {
@@ -182,7 +180,7 @@ func (f *finisher) isOver(step pace.Step, v, after *stage.Snapshot) bool {
 		case pace.Flush:
 			f.flushed = v.Fired
 		case pace.Recheck:
-			f.isRechecked, p.Rec.Unsaved = true, v.Unsaved()
+			p.Rec.Rechecked, p.Rec.Unsaved = true, v.Unsaved()
 		default:
 			p.Rec.Stalled = v.Idle
 		}

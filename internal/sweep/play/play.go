@@ -89,6 +89,7 @@ type Player struct {
 	KeepsLastRecord bool
 
 	IsStarting     bool                    // some processes of an application have not been ready yet
+	hasRebalanced  bool                    // see BeginRebalance
 	awaitsRejoin   bool                    // see AwaitRejoin
 	awaitsPolls    bool                    // see awaitPolls
 	exits          map[*stage.Instance]int // in a row, see exitOf

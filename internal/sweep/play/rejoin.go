@@ -22,7 +22,7 @@ type Rebalance struct {
 // BeginRebalance lets all groups of the program rebalance.
 func (p *Player) BeginRebalance() Rebalance {
 	r := Rebalance{before: p.Stage.Snapshot()}
-	r.Groups = p.Stage.Kafka.Rebalance()
+	r.Groups, p.hasRebalanced = p.Stage.Kafka.Rebalance(), true
 	for _, group := range r.Groups {
 		p.Note(trace.Disturbed, "group %s rebalances", group)
 	}
@@ -84,21 +84,21 @@ func newestMember(v *stage.Snapshot, group string) (life int, _ trace.Member, ok
 	return 0, trace.Member{}, false
 }
 
-// cannotCommit reports whether the broker has rejected the last commit of a running process, or that is out of its group.
-func (p *Player) cannotCommit(v *stage.Snapshot) bool {
-	a := p.Rec.Absence
-	return v.Unsaved() != nil || a.Lasts(&v.State) && !v.Lives[a.Life].Ended
+// mayNeverCommit reports whether there is a reason to wait for the last commit. Otherwise a run ends without it, because it may
+// come on a slow timer.
+func (p *Player) mayNeverCommit(v *stage.Snapshot) bool {
+	return v.Unsaved() != nil || p.Rec.Absence != nil || p.hasRebalanced && p.Base.Pace.Commits
 }
 
 // recheck is pace.Recheck for an application.
 func (q *RequestPlayer) recheck() {
-	isSaved := func(v *stage.Snapshot) bool { return !q.hasUncommitted(v) || !q.cannotCommit(v) }
+	isSaved := func(v *stage.Snapshot) bool { return !q.hasUncommitted(v) || !q.mayNeverCommit(v) }
 	pause := q.Base.Pace.CommitPause(q.Spec.Timers)
 	v := q.AwaitFor(pause, isSaved)
 	if q.Failed() || isSaved(v) {
 		return
 	}
-	q.Rec.Unsaved = v.Unsaved()
+	q.Rec.Rechecked, q.Rec.Unsaved = true, v.Unsaved()
 	q.stopAll(stopUnsaved)
 	q.AwaitFor(pause+q.Base.Pace.StallTime(q.Spec.Timers, false), func(v *stage.Snapshot) bool { return len(v.Unready) == 0 && !q.hasUncommitted(v) })
 	q.Rec.Silence = q.awaitEnd(pace.SameEnd)

@@ -193,6 +193,9 @@ var causes = []claim{
 	says(`the member never joined its group again, so its work was not committed`, func(e *evidence) bool {
 		return e.Trace.HasReadAgain() && e.restarts() != nil && (e.Absence != nil || len(e.Trace.Rejected) > 0)
 	}),
+	says(`its work was never committed after the rebalance`, func(e *evidence) bool {
+		return e.Trace.HasReadAgain() && e.restarts() != nil && e.has(is(trace.Disturbed), func(a trace.Act) bool { return strings.HasSuffix(a.Text, " rebalances") })
+	}),
 	says(`its commit was rejected with ([A-Z_]+), and no later one was stored`, func(e *evidence) bool {
 		return e.Trace.HasReadAgain() && e.has(is(trace.Committed), func(a trace.Act) bool { return a.Error == e.words[1] })
 	}),

@@ -189,7 +189,7 @@ func (c *consumer) commit(all offsets) {
 	for _, p := range slices.Sorted(maps.Keys(all)) {
 		topic.Partitions = append(topic.Partitions, kmsg.OffsetCommitRequestTopicPartition{Partition: p, Offset: all[p], LeaderEpoch: -1})
 	}
-	if len(all) == 0 {
+	if len(all) == 0 || c.world.stopsCommits && c.generation == 2 {
 		return
 	}
 	req := &kmsg.OffsetCommitRequest{Version: 7, Group: c.group, Generation: c.generation, MemberID: c.member, Topics: []kmsg.OffsetCommitRequestTopic{topic}}

@@ -17,6 +17,8 @@ func joinsAfter(d time.Duration) func(*world, stage.Launch) {
 	return func(w *world, _ stage.Launch) { w.lateJoin = d }
 }
 
+func stopsCommits(w *world, _ stage.Launch) { w.stopsCommits = true }
+
 func retains(millis int64) func(*world, stage.Launch) {
 	return func(w *world, _ stage.Launch) { w.retention = &millis }
 }
@@ -49,6 +51,8 @@ func TestLostCommits(t *testing.T) {
 		"it may repeat work":              {design{AtLeastOnce: true}, joinsAfter(time.Hour), "rebalance", cell.Duplicated, result.Passed, "never joins its group again"},
 		"a member joins after a minute":   {graceful, joinsAfter(60 * s), "rebalance", cell.ExactlyOnce, result.Passed, "not never join"},
 		"it joins after the sweep's wait": {graceful, joinsAfter(72 * s), "rebalance", cell.Duplicated, result.Undecided, "Kafka would have waited 5m0s"},
+		"it joins, and commits no more":   {graceful, stopsCommits, "rebalance", cell.Duplicated, result.Failed, "never committed after the rebalance"},
+		"it commits on a slow timer":      {design{Commits: timerDone, CommitEvery: 30 * s, Graceful: true}, joinsAfter(0), "rebalance", cell.ExactlyOnce, result.Passed, ""},
 		"the last commit is rejected":     {design{}, rejectsCommit(t, "UNKNOWN_SERVER_ERROR", 12), "backlog", cell.Duplicated, result.Failed, "rejected with UNKNOWN_SERVER_ERROR"},
 		"a later commit makes up for it":  {design{}, rejectsCommit(t, "UNKNOWN_SERVER_ERROR", 11), "backlog", cell.ExactlyOnce, result.Passed, ""},
 		"the client repeats it":           {design{}, rejectsCommit(t, "COORDINATOR_LOAD_IN_PROGRESS", 12), "backlog", cell.ExactlyOnce, result.Passed, ""},

@@ -49,8 +49,9 @@ type world struct {
 	prelude func(*proc)      // what each process does first; may be nil
 	peers   []netip.AddrPort // the other servers that each process seems to be connected to
 
-	lateJoin  time.Duration // for which a consumer goes on with its work after it has learned of a rebalance
-	retention *int64        // of its commits, in milliseconds
+	lateJoin     time.Duration // for which a consumer goes on with its work after it has learned of a rebalance
+	stopsCommits bool          // in the generation after the first rebalance
+	retention    *int64        // of its commits, in milliseconds
 
 	threads sync.WaitGroup
 	turns   *turns

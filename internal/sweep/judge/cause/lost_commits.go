@@ -10,7 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 )
 
-// This file has the causes for which a start does not go on where the last process has stopped, although that has tried to commit.
+// This file has the causes for which a start does not go on where the last process has stopped.
 // Their texts are clauses.
 
 // RejoinAdvice is for a member that does not come back to its group.
@@ -39,15 +39,29 @@ func unsaved(r *recording.Recording, at *trace.Location) *Cause {
 	switch {
 	case isOutOfGroup(r):
 		return &Cause{Text: "the member never joined its group again, so its work was not committed", Mistake: StaysOut, Advice: RejoinAdvice}
-	case r.Unsaved == nil:
+	case !r.Rechecked:
 		return nil
-	case at != nil && !isRejected(&r.Trace, *at):
+	case r.Unsaved == nil && isUncommitted(r, at):
+		return &Cause{
+			Text: "its work was never committed after the rebalance", Mistake: DropsCommit,
+			Advice: "go on committing when partitions are assigned again: until then, any restart repeats the work",
+		}
+	case r.Unsaved == nil, at != nil && !isRejected(&r.Trace, *at):
 		return nil
 	}
 	return &Cause{
 		Text: "its commit was rejected with " + r.Unsaved.Error + ", and no later one was stored", Mistake: DropsCommit,
-		Advice: "check the result of each commit, and repeat one that has failed: until then, any restart repeats the work",
+		Advice: "check the result of each commit, and repeat one that has failed, with the group's current generation: until then, any restart repeats the work",
 	}
+}
+
+// isUncommitted reports whether only the last start has committed a record, if any has.
+func isUncommitted(r *recording.Recording, at *trace.Location) bool {
+	if at == nil {
+		return true
+	}
+	commit, ok := r.Trace.CommitPast(at.Partition, at.Offset)
+	return !ok || commit.Life == len(r.Trace.Lives)-1
 }
 
 func isRejected(t *trace.State, at trace.Location) bool {

@@ -27,7 +27,7 @@ var phrases = map[Mistake]string{
 	NeedsOrder:         "depends on which partition it reads first",
 	KeepsPosition:      "goes on from an old position instead of the committed offset",
 	StaysOut:           "does not join its group again",
-	DropsCommit:        "does not repeat a rejected commit",
+	DropsCommit:        "leaves finished work uncommitted",
 	ExpiresOffsets:     "commits offsets that expire",
 
 	WeakAcks:     "does not wait until all replicas have a record",

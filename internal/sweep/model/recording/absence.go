@@ -3,7 +3,6 @@ package recording
 import (
 	"time"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/model/trace"
 	"github.com/fencepostmq/fencepost/internal/sweep/program/lifecycle"
 )
 
@@ -16,12 +15,8 @@ type Absence struct {
 	Timeout  time.Duration // how long Kafka would have waited
 }
 
-// Lasts reports whether the process has got no assignment since. a may be nil.
-func (a *Absence) Lasts(state *trace.State) bool {
-	return a != nil && state.Lives[a.Life].Assigned == a.Assigned
-}
-
 // StaysOutOfGroup reports whether a process has lived on without its group.
 func (r *Recording) StaysOutOfGroup() bool {
-	return r.Absence.Lasts(&r.Trace) && r.Life(r.Absence.Life).End != lifecycle.Exited
+	a := r.Absence
+	return a != nil && r.Trace.Lives[a.Life].Assigned == a.Assigned && r.Life(a.Life).End != lifecycle.Exited
 }

@@ -47,9 +47,10 @@ type Recording struct {
 	KilledAfter time.Duration `json:",omitempty"` // the SIGTERM that is the fault of the cell, because the process had not ended
 	Failing     *trace.Streak `json:",omitempty"` // the error that the program kept getting when the sweep ended it
 
-	Absence *Absence              `json:",omitempty"` // of a member that has not taken part in a rebalance
-	Unsaved *trace.RejectedCommit `json:",omitempty"` // for which the sweep has restarted the program in the end
-	Overdue []string              `json:",omitempty"` // a sentence for each wait of the script that has run out
+	Absence   *Absence              `json:",omitempty"` // of a member that has not taken part in a rebalance
+	Rechecked bool                  `json:",omitempty"` // the sweep has restarted the program in the end, because its work was not committed
+	Unsaved   *trace.RejectedCommit `json:",omitempty"` // the last commit then, if it was rejected
+	Overdue   []string              `json:",omitempty"` // a sentence for each wait of the script that has run out
 
 	OutlastedOutage bool `json:",omitempty"` // the program was still trying when the outage of a dependency ended
 

@@ -1,17 +1,27 @@
 package trial
 
 import (
+	"fmt"
 	"strings"
 
 	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/ended"
 	"github.com/fencepostmq/fencepost/internal/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare/naming"
+	"github.com/fencepostmq/fencepost/internal/sweep/compare/phrase"
 )
 
 // TrialsOfEnded returns all trials of a program that ends.
 func (pr *Profile) TrialsOfEnded(lengths ended.Lengths) []Trial {
 	return EndedTrials(ended.AllCells(pr.Workload, pr.sharedPartition(), pr.topics(), lengths))
+}
+
+// TopicsWithoutCells returns the entry for the topics of a program that ends that are too many for cells of their own, or nil.
+func (pr *Profile) TopicsWithoutCells() []Untried {
+	if len(pr.Outputs) <= ended.MaxTopics {
+		return nil
+	}
+	return NotTried("a failed send to "+phrase.TopicList(pr.Outputs[ended.MaxTopics:]), fmt.Sprintf("only %d topics get cells of their own", ended.MaxTopics), "--ignore for the others")
 }
 
 func (pr *Profile) topics() (all []ended.Topic) {

@@ -83,7 +83,7 @@ type Situation struct {
 	Reached                            bool  // the fault has happened
 	Recovers                           bool  // a process computes, has still to open a stream again, or may still retry in a run that waits for that
 	Unassigned                         bool  // a second instance has ended, and the first has got no assignment since
-	CannotCommit                       bool  // the broker has rejected its last commit, or it is out of its group, and it has not been restarted for that
+	MayNeverCommit                     bool  // its last commit was rejected, or its group has rebalanced; it has not been restarted for that
 	NeverCommits                       bool  // an earlier run without faults has waited for a commit in vain, and this one has come as far
 
 	Idle, Quiet time.Duration // see stage.Snapshot
@@ -114,7 +114,7 @@ const (
 	Expire       // their leases
 	Done         // nothing is missing
 	Flush        // the program may hold the rest back, and starts again if it does not write it
-	Recheck      // nothing is missing, but only its next start shows whether it repeats the work that it cannot commit
+	Recheck      // nothing is missing, but only its next start shows whether it repeats the work that it has not committed
 	Restart      // it does not get on, and gets one restart
 	GiveUp       // waiting longer does not help
 	Block        // it does not get past a record
@@ -235,7 +235,7 @@ func nextCompared(s Situation, p Pace, t Timers) Step {
 	awaitsFault := !s.Reached && !s.Settled && s.Quiet < p.Patience(t.Flush)
 	// While partitions are unassigned, work may wait in one that is no input, as in Kafka Streams.
 	isCommitted := (s.Outputs == Gone || s.Outputs == Stored || s.Settled && s.Outputs != Underway) && s.HasInput && !s.Unassigned
-	isUnsaved := s.CannotCommit && owesCommit(s, p)
+	isUnsaved := s.MayNeverCommit && owesCommit(s, p)
 	switch {
 	case atEnd && isDone && isUnsaved && s.Quiet >= p.CommitPause(t):
 		return Recheck

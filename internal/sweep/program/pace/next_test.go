@@ -65,7 +65,7 @@ func TestNext(t *testing.T) {
 		mayAbort   = func(at *Situation) { at.MayAbort = true }
 		failed     = func(at *Situation) { at.HadFailure = true }
 		owing      = func(at *Situation) { at.Behind = 3 }
-		rejected   = func(at *Situation) { at.CannotCommit = true }
+		rejected   = func(at *Situation) { at.MayNeverCommit = true }
 		mayKill    = func(at *Situation) { at.MayKill = true }
 		short      = func(at *Situation) { at.OneShort = true }
 		awaited    = func(at *Situation) { at.Awaited = true }
