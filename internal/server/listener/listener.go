@@ -153,7 +153,8 @@ func (h *Host) Addrs() []string {
 // Dial connects without a network to the broker with one of the addresses of Bootstrap, or else to the first. users is nil unless
 // the client has to authenticate.
 func (h *Host) Dial(address string, users *sasl.Users) (net.Conn, error) {
-	i := max(0, slices.Index(h.Bootstrap(), address))
+	isAdvertised := func(id int32) bool { return backend.PipeAddr(id) == address } // to such a connection, also if there are ports
+	i := max(0, slices.Index(h.Bootstrap(), address), slices.IndexFunc(h.backend.Nodes(), isAdvertised))
 	at := backend.Piped.AddressOf(h.backend.Nodes()[i])
 	at.Users = users
 	client, broker := newPipe()
