@@ -3,7 +3,6 @@ package journal
 import (
 	"context"
 	"slices"
-	"time"
 
 	"github.com/fencepostmq/fencepost/internal/verdict/facts"
 	"github.com/fencepostmq/fencepost/internal/wire"
@@ -16,9 +15,6 @@ const maxReaders = 100_000
 
 // maxGroupsOfClient is the number of groups that are kept for one client id in one partition.
 const maxGroupsOfClient = 16
-
-// fetchWaited is after how long a consumer may have closed the connection of a Fetch request. To look for that costs a system call.
-const fetchWaited = time.Millisecond
 
 // consumers finds the group that a Fetch request belongs to, because the request names none. It is a group whose offsets the same client id
 // has read or committed. Consumers go on after a Reset, so Reset keeps this.
@@ -147,7 +143,7 @@ func (j *Journal) fetched(ctx context.Context, r *request, fetch *kmsg.FetchRequ
 	if len(all) == 0 {
 		return
 	}
-	if r.closedWhileWaiting(ctx) {
+	if r.isAbandoned(ctx) {
 		all = slices.DeleteFunc(all, func(f fetched) bool { return f.response != nil })
 	}
 	for i := range all {
@@ -166,9 +162,9 @@ func (j *Journal) fetched(ctx context.Context, r *request, fetch *kmsg.FetchRequ
 	}
 }
 
-// closedWhileWaiting reports whether a consumer has closed its connection while its request waited for records.
-func (r *request) closedWhileWaiting(ctx context.Context) bool {
-	return r.responded.Sub(r.at) >= fetchWaited && (ctx.Err() != nil || r.req.Conn.HasClosed())
+// isAbandoned reports whether a consumer has closed its connection before the response. However soon that comes, a record may be newer than the close.
+func (r *request) isAbandoned(ctx context.Context) bool {
+	return ctx.Err() != nil || r.req.Conn.HasClosed()
 }
 
 // findFetchedLocked updates the positions of a connection. It returns the partitions that a group reads or that have transactions. resp

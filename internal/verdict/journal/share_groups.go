@@ -103,7 +103,7 @@ func (j *Journal) acquired(ctx context.Context, r *request, group *string, reply
 		}
 		share.End = max(share.End, span.To)
 	})
-	if r.status != Returned || r.closedWhileWaiting(ctx) {
+	if r.status != Returned || r.isAbandoned(ctx) {
 		return
 	}
 	j.eachAcquired(r, group, reply.Response, func(s *shareGroups, share *facts.Share, span facts.Span) {
