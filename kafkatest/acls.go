@@ -38,6 +38,9 @@ func ACLs(acls ...ACL) Option {
 			if a.User == "" {
 				return fmt.Errorf(`invalid ACL %+v: want a User, or "*" for all`, a)
 			}
+			if err := checkUser(a.User); err != nil {
+				return err
+			}
 			c.Broker.ACLs = append(slices.Clip(c.Broker.ACLs), binding)
 		}
 		return nil
@@ -69,6 +72,14 @@ func Superuser(user string) Option {
 			return fmt.Errorf("invalid superuser %q: want one name, such as admin", user)
 		}
 		c.Superusers = append(slices.Clip(c.Superusers), user)
-		return nil
+		return checkUser(user)
 	}
+}
+
+// checkUser rejects a principal in place of a name, because it would match no client.
+func checkUser(user string) error {
+	if name, isPrincipal := strings.CutPrefix(user, "User:"); isPrincipal {
+		return fmt.Errorf("invalid user %q: want only the name, %q", user, name)
+	}
+	return nil
 }

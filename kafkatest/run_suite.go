@@ -129,6 +129,9 @@ func (s *suite) end(hasFailedTest bool) verdict.Result {
 
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if hasFailedTest && len(s.tally.Unfired()) == 0 && s.hadBroker {
+		fmt.Fprintln(os.Stderr, "fencepost: the tests have run with the faults of RunSuite, so clients have retried. A test that counts requests calls LeaveSuite")
+	}
 	result := verdict.ResultPassed
 	for _, j := range slices.Concat(s.judgements, s.judgeUnfiredLocked(hasFailedTest)) {
 		fmt.Fprintf(os.Stderr, "fencepost: %s\n", j)

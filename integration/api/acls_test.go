@@ -156,6 +156,9 @@ func TestInvalidSecurityOptions(t *testing.T) {
 		"Invalid operation":                fencepost.ACLs(allowOn("orders", "app", 0)),
 		"invalid superuser":                fencepost.Superuser(""),
 		"Fencepost has only org.apache":    fencepost.BrokerConfig("authorizer.class.name=com.example.Authorizer"),
+		`want only the name, "admin"`:      fencepost.Superuser("User:admin"),
+		`want only the name, "billing"`:    fencepost.ACLs(allowOn("orders", "User:billing", kmsg.ACLOperationWrite)),
+		"with semicolons between them":     fencepost.BrokerConfig("super.users=User:admin,User:ANONYMOUS"),
 		"such as User:admin":               fencepost.BrokerConfig("super.users=admin"),
 		"add one of PLAIN, SCRAM-SHA-256,": fencepost.BrokerConfig("sasl.enabled.mechanisms=GSSAPI"),
 	} {

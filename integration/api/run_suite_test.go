@@ -36,7 +36,7 @@ func TestRunSuite(t *testing.T) {
 		"correct tests, lost batch":       {"-test.run=Right", []string{lostBatch}, 0, `PASS`},
 		"a doubt is a warning":            {"-test.run=EqualRecords -test.v", []string{lostAck}, 0, `warning: orders is in doubt`},
 		"a doubt with Strict":             {"-test.run=EqualRecords", []string{lostAck, "STRICT=1"}, 1, `FAILED: orders fails the strict check`},
-		"RunT fails its test":             {"-test.run=WrongWithT$|Right", []string{lostAck}, 1, `^--- FAIL: TestWrongWithT .*\n.*FAILED: orders .*\n +duplicated (.*\n)+FAIL\nRunSuite`},
+		"RunT fails its test":             {"-test.run=WrongWithT$|Right", []string{lostAck}, 1, `^--- FAIL: TestWrongWithT .*\n.*FAILED: orders .*\n +duplicated (.*\n)+FAIL\nfencepost: .* calls LeaveSuite\nRunSuite`},
 		"Run fails the run":               {"-test.run=WrongWithoutT|Right", []string{lostAck}, 1, `^PASS\nfencepost: FAILED in TestWrongWithoutT` + duplicate},
 		"kfake fails the run":             {"-test.run=WrongWithKfake", []string{lostAck}, 1, `FAILED in TestWrongWithKfake` + duplicate},
 		"never closed":                    {"-test.run=NeverClosed$", []string{lostAck}, 1, `FAILED in the broker that TestWrongNeverClosed \(suite_test.go:\d+\) has left open: .*\n  duplicated `},

@@ -19,7 +19,7 @@ func checkAuthorizer(class string) string {
 
 func checkSuperusers(value string) string {
 	for _, principal := range splitSuperusers(value) {
-		if !strings.Contains(principal, ":") {
+		if !strings.HasPrefix(principal, "User:") || strings.Contains(strings.ReplaceAll(principal, " ", ""), ",User:") {
 			return "want principals with semicolons between them, such as User:admin;User:ANONYMOUS"
 		}
 	}
