@@ -53,7 +53,7 @@ const (
 )
 
 var loseFault = &Fault{
-	Name: cell.Lose, Class: cell.ClassFailure, Needs: trial.NeedsWrite, Moment: "a leader crashed before its followers had a batch", Tried: FailedBrokers, Script: playRule,
+	Name: cell.Lose, Class: cell.ClassFailure, Needs: trial.NeedsWrite, Moment: "a leader crashed before its followers had a batch", Tried: lostBatch, Script: playRule,
 	Applies: produces,
 	AtRequest: &AtRequest{
 		Moment: "a leader crashed before its followers had a batch of " + trial.TheProcess,

@@ -336,6 +336,8 @@ func (p *Path) line(s *Step, deliveries int) Line {
 			fate = "held, and " + fate
 		}
 		l.Text += ": " + fate
+	} else if strings.HasPrefix(s.Fault, "crash lose") {
+		l.Text += ": acknowledged, and then the leader crashed"
 	} else if s.Fault != "" && isSentByProgram { // the fault has only delayed it
 		l.Text += ", which was held"
 	}
