@@ -2,7 +2,7 @@
 import { addEvent, addMissed, clearBatches, startBatches } from "./batch_list.js";
 import { refreshBrokers, startBrokers } from "./brokers.js";
 import { refreshCommand } from "./command.js";
-import { $, button, el, onAction, onRedraw, parse, patch, redraw, request } from "./dom.js";
+import { $, button, el, onChange, onRedraw, parse, patch, redraw, request } from "./dom.js";
 import { explain } from "./examples.js";
 import { refreshRules, startFaults } from "./faults.js";
 import { featured, forgetChoice, startFeatured } from "./featured.js";
@@ -104,7 +104,7 @@ startRecords();
 startGroups();
 startBrokers();
 onRedraw(drawExample);
-onAction("reset", async () => {
+onChange("reset", async () => {
   if (!confirm("Delete all events and counters? Topics, records and fault rules stay.")) return;
   await request("POST", "/reset").catch(() => {});
   clear();

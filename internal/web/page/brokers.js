@@ -1,6 +1,6 @@
 // The brokers, which can be stopped, crashed and started.
 import { partitionOf } from "./batch.js";
-import { $, button, details, el, onAction, onRedraw, patch, plural, request, table } from "./dom.js";
+import { $, button, details, el, onChange, onRedraw, patch, plural, request, table } from "./dom.js";
 import { setPartitions } from "./partition.js";
 
 let cluster = { brokers: [], partitions: [] };
@@ -37,6 +37,6 @@ async function control(path) {
 
 export function startBrokers() {
   onRedraw(draw);
-  onAction("broker", ({ path }) => control(path));
-  onAction("move-leader", ({ partition }) => control(`/leaders/${encodeURIComponent(partition)}`));
+  onChange("broker", ({ path }) => control(path));
+  onChange("move-leader", ({ partition }) => control(`/leaders/${encodeURIComponent(partition)}`));
 }

@@ -81,9 +81,44 @@ const actions = {};
 // keeps would have old listeners.
 export function onAction(name, action) { actions[name] = action; }
 
+const busy = new WeakSet(); // the buttons and forms whose change is in flight
+
+// changeOnce calls change, unless the last change of the same button or form is still in flight.
+async function changeOnce(e, change) {
+  if (busy.has(e)) return;
+  busy.add(e);
+  try {
+    await change();
+  } finally {
+    busy.delete(e);
+  }
+}
+
+// The server usually responds between the two clicks of a double click. The second one may even hit another
+// button, such as "Remove" of the next rule.
+const isRepeatedClick = (event) => event.detail > 1;
+
+// onChange is onAction for a button that changes something on the server. A double click calls change once.
+// change returns a promise that settles when the change is done.
+export function onChange(name, change) {
+  onAction(name, (data, e, event) => isRepeatedClick(event) || changeOnce(e, () => change(data, e)));
+}
+
+// onSubmit is onChange for the form with an id.
+export function onSubmit(id, change) {
+  const form = $(id);
+  form.addEventListener("click", (event) => {
+    if (isRepeatedClick(event) && event.target.closest("[type=submit]")) event.preventDefault();
+  });
+  form.addEventListener("submit", (event) => {
+    event.preventDefault();
+    changeOnce(form, change);
+  });
+}
+
 document.addEventListener("click", (event) => {
   const e = event.target.closest("[data-do], summary");
-  if (e?.dataset.do) actions[e.dataset.do](e.dataset, e);
+  if (e?.dataset.do) actions[e.dataset.do](e.dataset, e, event);
   const key = e?.nodeName === "SUMMARY" ? e.parentNode.dataset.details : undefined;
   if (key === undefined) return;
   event.preventDefault(); // redraw opens it, with its content

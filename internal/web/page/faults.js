@@ -1,5 +1,5 @@
 // The fault rules: a form that adds one, and the list of active rules.
-import { $, button, el, number, onAction, patch, plural, request } from "./dom.js";
+import { $, button, el, number, onAction, onChange, onSubmit, patch, plural, request } from "./dom.js";
 
 const EXAMPLES = [
   ["Lose every first acknowledgement", "disconnect after produce attempt=1 times=all"],
@@ -88,13 +88,12 @@ async function removeRule({ id }, e) {
 
 export function startFaults() {
   patch($("examples"), EXAMPLES.map(([label, text]) => el("li", {}, button(label, "edit-rule", { text }), " ", el("code", {}, text))));
-  $("add").addEventListener("submit", async (event) => {
-    event.preventDefault();
+  onSubmit("add", async () => {
     if (await change("POST", "/faults", $("rule").value)) $("rule").value = "";
   });
   $("rule").addEventListener("input", clearError);
   onAction("edit-rule", ({ text }) => { $("rule").value = text; clearError(); $("rule").focus(); });
-  onAction("release-rule", ({ id }) => change("POST", `/faults/${encodeURIComponent(id)}/release`));
-  onAction("remove-rule", removeRule);
-  onAction("clear-rules", async () => { if (await change("DELETE", "/faults")) $("rule").focus(); });
+  onChange("release-rule", ({ id }) => change("POST", `/faults/${encodeURIComponent(id)}/release`));
+  onChange("remove-rule", removeRule);
+  onChange("clear-rules", async () => { if (await change("DELETE", "/faults")) $("rule").focus(); });
 }

@@ -1,5 +1,5 @@
 // Reads, searches and writes the records of the chosen topic.
-import { $, button, el, number, onAction, onRedraw, patch, plural, redraw, request } from "./dom.js";
+import { $, button, el, number, onAction, onRedraw, onSubmit, patch, plural, redraw, request } from "./dom.js";
 import { recordTable } from "./record_table.js";
 import { ALL, chosen } from "./topics.js";
 
@@ -151,7 +151,7 @@ export function startRecords() {
   $("format")?.addEventListener("change", redraw);
   for (const id of ["committed", "decode"]) $(id)?.addEventListener("change", read);
   $("read")?.addEventListener("submit", (event) => { event.preventDefault(); search(); });
-  $("write")?.addEventListener("submit", (event) => { event.preventDefault(); write(); });
+  onSubmit("write", write);
   onAction("read-from", (/** @type {{offset: string}} */ { offset }) => show({ offset: Number(offset), contains: "" }));
   onAction("more-records", () => show({ ...view, limit: Math.min(MAX_RECORDS, 10 * (view.limit ?? PAGE)) }));
   onAction("newest-records", showNewest);
