@@ -127,6 +127,12 @@ func (c *client) followEvents(cmd *cobra.Command, path string) error {
 		if err := json.Unmarshal([]byte(data), &e); err != nil {
 			return fmt.Errorf("invalid event: %w", err)
 		}
+		if e.Missed > 0 {
+			fmt.Fprintf(cmd.ErrOrStderr(), "missed %s\n", text.Plural(e.Missed, "event"))
+		}
+		if e.Kind == "" { // the data of a reset, or of missed events
+			continue
+		}
 		if err := c.printLine(cmd.OutOrStdout(), e, wrapEvent); err != nil {
 			return err
 		}

@@ -5,9 +5,11 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"slices"
 	"strings"
 
 	"github.com/fencepostmq/fencepost/internal/admin"
+	"github.com/fencepostmq/fencepost/internal/cluster"
 	"go.uber.org/zap"
 )
 
@@ -32,6 +34,10 @@ func (s *Server) listGroups(w http.ResponseWriter, r *http.Request) error {
 	all, err := s.o.Groups(r.Context())
 	if err != nil {
 		return adminError("the groups cannot be listed", err)
+	}
+	isRunning := func(b cluster.Broker) bool { return b.Running }
+	if len(all) == 0 && !slices.ContainsFunc(s.o.Cluster.Cluster().Brokers, isRunning) { // each broker lists the groups that it coordinates
+		return &Error{Status: http.StatusConflict, Message: "the groups cannot be listed: no broker is running"}
 	}
 	return writeJSON(w, http.StatusOK, append([]Group{}, all...))
 }

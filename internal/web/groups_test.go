@@ -15,6 +15,18 @@ func TestGroups(t *testing.T) {
 	}
 }
 
+func TestGroupsWithoutBrokers(t *testing.T) {
+	h := newHarness(t)
+	h.server.o.Groups = func(context.Context) ([]Group, error) { return nil, nil }
+	if got := decode[[]Group](t, h.get("/groups")); len(got) != 0 {
+		t.Errorf("got %+v", got)
+	}
+	if err := h.server.o.Cluster.StopBroker(1); err != nil {
+		t.Fatal(err)
+	}
+	wantError(t, h.get("/groups"), 409, Error{Message: "the groups cannot be listed: no broker is running"})
+}
+
 func TestRebalance(t *testing.T) {
 	w := newHarness(t).do(httpCall{method: "POST", path: "/rebalance?group=billing"})
 	wantError(t, w, 404, Error{Message: `there is no consumer group "billing" with members, nor any other`, Want: "/rebalance?group=NAME"})

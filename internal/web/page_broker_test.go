@@ -33,6 +33,7 @@ func TestPageWithClients(t *testing.T) {
 		{"a share group", testShareGroup},
 		{"group that skips", testSkipped},
 		{"command", testCommand},
+		{"groups of a stopped broker", testStoppedGroups},
 	} {
 		t.Run(c.name, func(t *testing.T) { c.test(&page{Browser: browser, t: t}) })
 	}

@@ -1,7 +1,10 @@
 package web
 
 import (
+	"context"
 	"fmt"
+	"net/http"
+	"sync/atomic"
 	"testing"
 )
 
@@ -13,6 +16,9 @@ func TestPageIsLive(t *testing.T) {
 		test func(*testing.T, *browser)
 	}{
 		{"double click", testDoubleClick},
+		{"reset from elsewhere", testResetFromElsewhere},
+		{"hidden tabs", testHiddenTabs},
+		{"server hangs or fails", testServerHangs},
 	} {
 		t.Run(c.name, func(t *testing.T) { c.test(t, b) })
 	}
@@ -73,4 +79,86 @@ func testDoubleClick(t *testing.T, b *browser) {
 	doubleClick("#brokers button", `document.querySelector("#brokers button").innerText === "Start"`)
 	sent("POST /brokers/1/stop")
 	checkConsole(t, b)
+}
+
+func testResetFromElsewhere(t *testing.T, b *browser) {
+	h := b.visit(t)
+	h.produceExamples()
+	b.await(rows + ` === 6`)
+	h.do(httpCall{method: "POST", path: "/reset"})
+	b.await(rows + ` === 0 && document.querySelectorAll("#verdict .topic").length === 0`)
+	checkConsole(t, b)
+}
+
+// openTab shows a new tab, which hides the others. The returned function closes it.
+func (b *browser) openTab(url string) (closeTab func()) {
+	b.t.Helper()
+	var previous string
+	var tab struct{ Handle string }
+	b.call("GET", "/window", nil, &previous)
+	b.call("POST", "/window/new", map[string]any{"type": "tab"}, &tab)
+	b.call("POST", "/window", map[string]any{"handle": tab.Handle}, nil)
+	b.open(url)
+	return func() {
+		b.call("DELETE", "/window", nil, nil)
+		b.call("POST", "/window", map[string]any{"handle": previous}, nil)
+	}
+}
+
+func testHiddenTabs(t *testing.T, b *browser) {
+	h := b.visit(t)
+	h.produceExamples()
+	b.await(rows + ` === 6`)
+	url := run[string](b, `window.oldest = document.querySelector("#batches > li:last-child");
+		window.titles = [];
+		document.addEventListener("visibilitychange", () => titles.push(document.title));
+		return location.href`)
+	func() {
+		for range 6 { // a browser opens six connections to a server
+			defer b.openTab(url)() //nolint:revive // all stay open until the batch is written
+			b.await(isLive)
+		}
+		h.produceNonidempotent(1)
+		b.await(rows + ` === 7`)
+	}()
+	b.await(isLive + ` && ` + rows + ` === 7 && oldest.isConnected && titles[0] === "Paused – Fencepost" && document.title !== titles[0]`)
+
+	closeTab := b.openTab("about:blank")
+	h.journal.Reset()
+	h.produceNonidempotent(9) // more events than before the reset
+	closeTab()
+	b.await(rows + ` === 9 && !document.getElementById("batches").innerText.includes("orders")`)
+	checkConsole(t, b)
+}
+
+// testServerHangs keeps the event stream open, as a suspended process does.
+func testServerHangs(t *testing.T, b *browser) {
+	const banner = `document.getElementById("gone").innerText`
+	h := newHarness(t)
+	var hangs, fails atomic.Bool
+	resumed, resume := context.WithCancel(t.Context())
+	defer resume()
+	b.visitServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if hangs.Load() {
+			<-resumed.Done()
+		}
+		if fails.Load() && r.URL.Path == "/faults" {
+			(&Error{Status: http.StatusInternalServerError, Message: "no <b>rules</b>"}).write(w)
+			return
+		}
+		h.server.handler.ServeHTTP(w, r)
+	}))
+	t.Cleanup(func() { h.server.Shutdown(t.Context()) }) //nolint:errcheck // only event streams are open
+	hangs.Store(true)
+	b.await(banner + `.startsWith("The broker does not respond.")`)
+	h.produceNonidempotent(1)
+	resume()
+	b.await(banner + ` === "" && ` + rows + ` === 1`)
+
+	fails.Store(true)
+	h.produceNonidempotent(1)
+	b.await(banner + ` === "The page is not up to date: no <b>rules</b>"`)
+	fails.Store(false)
+	h.produceNonidempotent(1)
+	b.await(banner + ` === ""`)
 }

@@ -103,10 +103,11 @@ func (st *stream) follow(incoming <-chan journal.Event, sent sentEvents) error {
 	}
 }
 
-// add buffers an event. Before it, it buffers a reset or missed event if the numbers have a gap.
+// add buffers an event. Before it, it buffers a missed event if the numbers have a gap.
 func (st *stream) add(e *journal.Event) error {
-	if e.Number <= st.last {
+	if e.Kind == journal.KindReset {
 		st.reset()
+		return nil
 	}
 	if missed := e.Number - st.last - 1; missed > 0 {
 		fmt.Fprintf(&st.buf, "event: missed\ndata: {\"missed\":%d}\n\n", missed)
@@ -151,6 +152,9 @@ type sentEvents []journal.Event
 
 // has compares number and time, because numbers start again after a reset.
 func (r sentEvents) has(e *journal.Event) bool {
+	if e.Kind == journal.KindReset {
+		return false
+	}
 	i := sort.Search(len(r), func(i int) bool { return r[i].Number >= e.Number })
 	if i == len(r) {
 		return false

@@ -169,9 +169,28 @@ func TestStreamAfterReset(t *testing.T) {
 		r.want("retry 1000", "batch 7")
 		time.Sleep(time.Millisecond) // events with the same number and time count as the same
 		h.journal.Reset()
+		r.want("reset") // before the next event
 		h.produceNonidempotent(2)
-		r.want("reset", "batch 1", "batch 2")
+		r.want("batch 1", "batch 2")
 		follow(t, l.dial(), "/events", "Last-Event-ID: 7").want("retry 1000", "reset", "batch 1", "batch 2")
+	})
+}
+
+func TestStreamSlowReaderGetsReset(t *testing.T) {
+	inBubble(t, func(t *testing.T, h *harness, l *memListener) {
+		r := follow(t, l.dial(), "/events")
+		r.want("retry 1000")
+		h.produceNonidempotent(5000) // while the client does not read
+		h.journal.Reset()
+		for {
+			m, err := r.next()
+			if err != nil || m.comment != "" {
+				t.Fatalf("got %v and error %v, want the reset", m, err)
+			}
+			if m.event == "reset" {
+				return
+			}
+		}
 	})
 }
 

@@ -46,6 +46,8 @@ const (
 	KindBatch Kind = "batch"
 	// KindRequest is a request of another API on which a fault rule fired.
 	KindRequest Kind = "request"
+	// KindReset is a reset of the journal. Only Subscribe has such events, and they have no other field.
+	KindReset Kind = "reset"
 )
 
 // An Outcome is what the broker did with a batch or a request.

@@ -18,7 +18,7 @@ type subscriber struct {
 // Subscribe returns a channel of events as they happen. It is closed when ctx ends. A
 // subscriber that is more than 1024 events behind misses some: the field Missed of the next
 // event counts them. To get earlier events too, subscribe first, then call Events, and skip
-// the numbers that come twice.
+// the numbers that come twice. Each reset is an event of KindReset.
 func (j *Journal) Subscribe(ctx context.Context) <-chan Event { return j.subscribe(ctx, nil) }
 
 // SubscribeToFaults is Subscribe for the events with a fault rule or a retry. The other events cost nothing.
@@ -62,6 +62,31 @@ func (j *Journal) addLocked(e *Event) {
 			s.missed = 0
 		default:
 			s.missed++
+		}
+	}
+}
+
+// announceResetLocked sends an event of KindReset to the subscribers of all events. A subscriber must not miss it,
+// so a full buffer loses its other events instead.
+func (j *Journal) announceResetLocked() {
+	for _, s := range j.subscribers {
+		if s.wants != nil {
+			continue
+		}
+		if len(s.events) == cap(s.events) {
+			s.drain()
+		}
+		s.events <- Event{Kind: KindReset} // it does not block, because all senders hold the lock
+		s.missed = 0
+	}
+}
+
+func (s *subscriber) drain() {
+	for {
+		select {
+		case <-s.events:
+		default:
+			return
 		}
 	}
 }

@@ -2,7 +2,8 @@
 import { addEvent, addMissed, clearBatches, startBatches } from "./batch_list.js";
 import { refreshBrokers, startBrokers } from "./brokers.js";
 import { refreshCommand } from "./command.js";
-import { $, button, el, onChange, onRedraw, parse, patch, redraw, request } from "./dom.js";
+import { isLive, setFailure, startConnection } from "./connection.js";
+import { $, button, onChange, onRedraw, patch, request } from "./dom.js";
 import { explain } from "./examples.js";
 import { refreshRules, startFaults } from "./faults.js";
 import { featured, forgetChoice, startFeatured } from "./featured.js";
@@ -14,7 +15,6 @@ import { eventArrived, hasFindings, hasTopics, refreshVerdict, startVerdict } fr
 
 const REFRESH_DELAY = 400; // ms from an event to the next refresh, and between two refreshes at least twice as long as one takes
 const REFRESH_INTERVAL = 5000; // ms without events
-const RETRY_INTERVAL = 1000; // ms, while the server does not respond
 
 const drawExample = () => patch($("example"), featured(hasFindings()) ?? explain(hasTopics()));
 
@@ -23,6 +23,7 @@ function clear() {
   clearBatches();
   forgetChoice();
   forgetRecords();
+  scheduleRefresh();
 }
 
 let refreshTimer = 0;
@@ -36,10 +37,11 @@ async function refresh() {
   const began = performance.now();
   try {
     await Promise.all([refreshVerdict(), refreshRules(), refreshBrokers(), refreshTopics(), refreshCommand()]);
+    setFailure("");
     drawExample();
-    await Promise.all([refreshRecords(), refreshPartition()]);
-  } catch {
-    // The event stream notices that the server is gone.
+    await Promise.all([refreshRecords(), refreshPartition().catch(() => {})]); // its topic may just have been deleted
+  } catch (e) {
+    setFailure(e.error ?? `${e}`);
   } finally {
     refreshing = false;
     if (refreshAgain) { refreshAgain = false; scheduleRefresh(2 * (performance.now() - began)); }
@@ -50,49 +52,24 @@ function scheduleRefresh(delay = 0) {
   refreshTimer ||= setTimeout(() => { refreshTimer = 0; refresh(); }, Math.max(REFRESH_DELAY, delay));
 }
 
-// connect loads the state of the server, which may be another one than before, and then follows its events.
-async function connect() {
-  try {
-    const health = await request("GET", "/healthz");
-    patch($("kafka"), health.kafka.join(" ") || "no address");
-    patch($("copy-kafka"), button("Copy", "copy", { text: health.kafka.join(",") }, { "aria-label": "Copy the address for Kafka clients" }));
-    patch($("seed"), `${health.seed}`);
-    patch($("version"), health.version);
-    $("can-decode")?.toggleAttribute("hidden", !health.decodes);
-  } catch {
-    setGone(true);
-    setTimeout(connect, RETRY_INTERVAL);
-    return;
-  }
-  clear();
+async function refreshWithGroups() {
   await refresh();
   refreshGroups();
-  const source = new EventSource("/events?since=0");
-  source.onopen = () => setGone(false);
-  source.onerror = () => {
-    source.close(); // it would continue with the old server's numbers
-    setGone(true);
-    setTimeout(connect, RETRY_INTERVAL);
-  };
-  for (const kind of ["batch", "request"]) {
-    source.addEventListener(kind, (m) => {
-      const e = parse(m.data);
-      addEvent(e);
-      eventArrived(e);
-      scheduleRefresh();
-    });
-  }
-  source.addEventListener("missed", (m) => addMissed(parse(m.data).missed));
-  source.addEventListener("reset", () => { clear(); scheduleRefresh(); });
 }
 
-// setGone shows or hides the banner that the server does not respond. Below it, the page shows the last known state.
-function setGone(gone) {
-  document.body.classList.toggle("gone", gone);
-  document.body.dataset.live = `${!gone}`;
-  patch($("gone"), gone && "The broker does not respond. This is its last state. The page tries again every second.");
-  if (gone) document.title = "⚠ Disconnected – Fencepost";
-  else redraw();
+function connected(health) {
+  patch($("kafka"), health.kafka.join(" ") || "no address");
+  patch($("copy-kafka"), button("Copy", "copy", { text: health.kafka.join(",") }, { "aria-label": "Copy the address for Kafka clients" }));
+  patch($("seed"), `${health.seed}`);
+  patch($("version"), health.version);
+  $("can-decode")?.toggleAttribute("hidden", !health.decodes);
+  return refreshWithGroups();
+}
+
+function event(e) {
+  addEvent(e);
+  eventArrived(e);
+  scheduleRefresh();
 }
 
 startVerdict();
@@ -106,13 +83,7 @@ startBrokers();
 onRedraw(drawExample);
 onChange("reset", async () => {
   if (!confirm("Delete all events and counters? Topics, records and fault rules stay.")) return;
-  await request("POST", "/reset").catch(() => {});
-  clear();
-  scheduleRefresh();
+  await request("POST", "/reset").catch((e) => setFailure(e.error)); // the stream reports the reset, to all tabs
 });
-connect();
-setInterval(() => { // the counters of rules and the groups change without events
-  if (document.hidden || document.body.classList.contains("gone")) return;
-  refresh();
-  refreshGroups();
-}, REFRESH_INTERVAL);
+startConnection({ connected, cleared: clear, event, missed: addMissed });
+setInterval(() => isLive() && refreshWithGroups(), REFRESH_INTERVAL); // the counters of rules and the groups change without events

@@ -1,6 +1,7 @@
 // The brokers, which can be stopped, crashed and started.
 import { partitionOf } from "./batch.js";
 import { $, button, details, el, onChange, onRedraw, patch, plural, request, table } from "./dom.js";
+import { setAvailability } from "./groups.js";
 import { setPartitions } from "./partition.js";
 
 let cluster = { brokers: [], partitions: [] };
@@ -20,6 +21,7 @@ function draw() {
 function setCluster(c) {
   cluster = { ...c, partitions: c.partitions.filter((p) => !p.topic.startsWith("__")) }; // without internal topics
   setPartitions(c.partitions);
+  setAvailability({ isStopped: !c.brokers.some((b) => b.running), leaderless: cluster.partitions.filter((p) => p.leader < 0).length });
   draw();
 }
 

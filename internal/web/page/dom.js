@@ -148,14 +148,14 @@ export function parse(text) {
 }
 
 // request calls the HTTP API. It throws the error object of the response.
-export async function request(method, path, body) {
-  let response;
+export async function request(method, path, body, signal) {
+  let response, text;
   try {
-    response = await fetch(path, { method, body, headers: body === undefined ? {} : { "Content-Type": "text/plain" } });
+    response = await fetch(path, { method, body, signal, headers: body === undefined ? {} : { "Content-Type": "text/plain" } });
+    text = await response.text();
   } catch {
     throw { error: "the server does not respond" };
   }
-  const text = await response.text();
   if (!response.ok) throw text.startsWith("{") ? parse(text) : { error: `${response.status} ${response.statusText}` };
   return text === "" ? undefined : parse(text);
 }

@@ -6,6 +6,7 @@ import { $, button, details, el, number, onRedraw, patch, plural, request, table
 /** @typedef {{topic: string, partition: number, committed: number, lag: number, position: number}} Partition */
 /** @typedef {{group: string, state: string, type?: string, partitions: Partition[] | null, members?: Member[]}} Group */
 /** @typedef {{group: string, topic: string, consumed: number, read_again: number, why?: string, skipped: number, share?: boolean, rejected?: number}} Reading of the verdict */
+/** @typedef {{isStopped: boolean, leaderless: number}} Availability whether all brokers are down, and how many partitions have no leader */
 
 const OPEN_GROUPS = 2; // with more groups, their members are closed at first
 const MAX_PARTITIONS = 500; // shown of each group
@@ -14,6 +15,9 @@ const MAX_PARTITIONS = 500; // shown of each group
 let groups = [];
 /** @type {Reading[]} */
 let readings = [];
+/** @type {Availability} */
+let availability = { isStopped: false, leaderless: 0 };
+let failure = ""; // why the groups could not be loaded
 
 /** @param {Reading} r */
 function reading(r) {
@@ -46,7 +50,7 @@ function item(g) {
   return el("li", { "data-key": g.group },
     el("p", {}, el("b", {}, g.group), " ", el("small", {}, g.state, g.type && `, a ${g.type} group`), " ",
       partitions.length > 0 && el("span", { class: `tag ${lag === 0 ? "good" : "retry"}` }, `total lag ${number(lag)}`)),
-    g.state === "Stable" && button("Rebalance", "broker", { path: `/rebalance?${new URLSearchParams({ group: g.group })}` }, { "aria-label": `Rebalance ${g.group}` }),
+    g.state === "Stable" && !availability.isStopped && button("Rebalance", "broker", { path: `/rebalance?${new URLSearchParams({ group: g.group })}` }, { "aria-label": `Rebalance ${g.group}` }),
     el("div", { class: "group" },
       readings.filter((r) => r.group === g.group).map(reading),
       members.length === 0 ? el("p", { class: "hint" }, "No members.") : details(`members ${g.group}`, { atFirst: groups.length <= OPEN_GROUPS }, plural(members.length, "member"),
@@ -58,22 +62,45 @@ function item(g) {
       ])));
 }
 
+// warning says why the groups do not move, or returns "".
+function warning() {
+  const shown = groups.length > 0 ? " This is their last known state." : "";
+  if (availability.isStopped) return `No broker is running, so groups cannot consume or commit.${shown}`;
+  if (failure) return `The groups are not up to date: ${failure}.${shown}`;
+  if (availability.leaderless === 0 || groups.length === 0) return "";
+  return `Groups cannot consume ${plural(availability.leaderless, "partition")} without a leader. The lag there is unknown.`;
+}
+
 function draw() {
   const unlisted = new Set(readings.map((r) => r.group)); // such as deleted ones
   for (const g of groups) unlisted.delete(g.group);
   const all = [...groups, ...[...unlisted].map((group) => ({ group, state: "", partitions: [] }))];
-  patch($("groups"), all.map(item), all.length === 0 && el("li", { class: "hint" }, "None."));
+  patch($("groups"), all.map(item), all.length === 0 && warning() === "" && el("li", { class: "hint" }, "None."));
+  patch($("groups-warning"), warning());
 }
 
 let loading = false;
 
 // refreshGroups loads the consumer groups. Nothing waits for it, because it takes long while a coordinator is down.
 export async function refreshGroups() {
-  if (loading) return;
+  if (loading || availability.isStopped) return;
   loading = true;
-  groups = await request("GET", "/groups").catch(() => groups);
+  try {
+    groups = await request("GET", "/groups");
+    failure = "";
+  } catch (e) {
+    failure = /** @type {{error: string}} */ (e).error;
+  }
   loading = false;
   draw();
+}
+
+/** @param {Availability} now */
+export function setAvailability(now) {
+  const hasStarted = availability.isStopped && !now.isStopped;
+  availability = now;
+  draw();
+  if (hasStarted) refreshGroups();
 }
 
 /** @param {Reading[]} all */

@@ -507,6 +507,9 @@ paths:
         "200":
           description: In the order of their names.
           content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/Group"}}, examples: {one: {value: [{group: billing, state: Stable, partitions: [{topic: orders, partition: 0, committed: 7, lag: 3, position: 10}]}]}}}}
+        "409":
+          description: No broker is running.
+          content: {application/json: {schema: {$ref: "#/components/schemas/Error"}, examples: {one: {value: {error: "the groups cannot be listed: no broker is running"}}}}}
   /groups/{group}:
     delete:
       summary: Delete a group with its committed offsets
