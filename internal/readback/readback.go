@@ -109,9 +109,19 @@ func (t *Topic) eachPartition(ctx context.Context, do func(partition int32, from
 // EachBatch calls yield for each batch with offsets from one offset up to another, control
 // batches included. The batch is valid until yield returns.
 func (t *Topic) EachBatch(ctx context.Context, partition int32, from, to int64, yield func(b *kmsg.RecordBatch, raw []byte) error) error {
+	return t.fetchBatches(ctx, partition, from, to, fetchBytes, func(b *kmsg.RecordBatch, raw []byte, aborted bool) error {
+		if aborted {
+			return nil
+		}
+		return yield(b, raw)
+	})
+}
+
+// fetchBatches is like EachBatch, with Fetch responses of up to limit bytes. It also yields aborted batches, which it
+// recognizes only if t.Committed is set.
+func (t *Topic) fetchBatches(ctx context.Context, partition int32, from, to int64, limit int32, yield func(b *kmsg.RecordBatch, raw []byte, aborted bool) error) error {
 	var aborted abortedTxns
 	for from < to {
-		limit := int32(fetchBytes)
 		if from+1 == to {
 			limit = 1 // the broker sends the first batch in any case
 		}
@@ -141,10 +151,8 @@ func (t *Topic) EachBatch(ctx context.Context, partition int32, from, to int64, 
 				break // the size limit cut it off
 			}
 			size := recordbatch.PrefixSize + int(b.Length)
-			if !aborted.has(&b) {
-				if err := yield(&b, raw[:size]); err != nil {
-					return err
-				}
+			if err := yield(&b, raw[:size], aborted.has(&b)); err != nil {
+				return err
 			}
 			from, raw = max(from, b.FirstOffset+int64(b.LastOffsetDelta)+1), raw[size:]
 		}

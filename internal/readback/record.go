@@ -94,10 +94,24 @@ func (b *Bytes) UnmarshalJSON(text []byte) error {
 // until yield returns. An error of yield ends the reading.
 func (t *Topic) Records(ctx context.Context, yield func(*Record) error) error {
 	return t.Each(ctx, func(partition int32, _ *kmsg.RecordBatch, r *recordbatch.Record) error {
-		record := Record{Partition: partition, Offset: r.Offset, Timestamp: time.UnixMilli(r.Timestamp), Key: r.Key, Value: r.Value}
-		for _, h := range r.Headers {
-			record.Headers = append(record.Headers, Header{h.Key, h.Value})
-		}
+		record := newRecord(partition, r)
 		return yield(&record)
 	})
+}
+
+// newRecord returns a record that shares its bytes with r.
+func newRecord(partition int32, r *recordbatch.Record) Record {
+	record := Record{Partition: partition, Offset: r.Offset, Timestamp: time.UnixMilli(r.Timestamp), Key: r.Key, Value: r.Value}
+	for _, h := range r.Headers {
+		record.Headers = append(record.Headers, Header{h.Key, h.Value})
+	}
+	return record
+}
+
+// ownBytes replaces the bytes of the record with copies.
+func (r *Record) ownBytes() {
+	r.Key, r.Value = bytes.Clone(r.Key), bytes.Clone(r.Value)
+	for i := range r.Headers {
+		r.Headers[i].Value = bytes.Clone(r.Headers[i].Value)
+	}
 }

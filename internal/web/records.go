@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"net/http"
 	"net/url"
 	"slices"
@@ -19,7 +20,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
-// A recordsQuery has the parameters of GET /records/{topic}.
+// A recordsQuery has the parameters of GET /records/{topic} and GET /topics/{topic}/records.
 type recordsQuery struct {
 	committed bool
 	decode    bool
@@ -27,9 +28,11 @@ type recordsQuery struct {
 	offset    int    // the first one; a negative one counts from the end
 	limit     int    // the maximum number of records, 0 for all
 	contains  string // text that the key, the value or a header has
+	before    int    // the offset at which a page ends
+	event     int    // the number of the event whose topic is meant, or 0
 }
 
-func parseRecordsQuery(values url.Values) (q recordsQuery, err error) {
+func (s *Server) parseRecordsQuery(values url.Values) (q recordsQuery, err error) {
 	q.contains = values.Get("contains")
 	if q.committed, err = parseBool(values, "committed"); err != nil {
 		return q, err
@@ -37,8 +40,11 @@ func parseRecordsQuery(values url.Values) (q recordsQuery, err error) {
 	if q.decode, err = parseBool(values, "decode"); err != nil {
 		return q, err
 	}
-	q.partition = -1
-	for name, to := range map[string]*int{"partition": &q.partition, "offset": &q.offset, "limit": &q.limit} {
+	if q.decode && s.o.Schemas == nil {
+		return q, badRequest("there are no schemas to decode with", "a broker with --registry or --schema", "")
+	}
+	q.partition, q.before = -1, math.MaxInt
+	for name, to := range map[string]*int{"partition": &q.partition, "offset": &q.offset, "before": &q.before, "limit": &q.limit, "event": &q.event} {
 		text := values.Get(name)
 		if text == "" {
 			continue
@@ -55,18 +61,24 @@ func (q *recordsQuery) matches(r *readback.Record) bool {
 	return has(r.Key) || has(r.Value) || slices.ContainsFunc(r.Headers, func(h readback.Header) bool { return has([]byte(h.Key)) || has(h.Value) })
 }
 
+// presented returns a record as a response has it.
+func (s *Server) presented(topic string, r readback.Record, decode bool) readback.Record {
+	if decode {
+		r = s.o.Schemas.DecodeRecord(topic, r)
+	}
+	r.Timestamp = time.UnixMilli(min(max(r.Timestamp.UnixMilli(), firstTime), lastTime))
+	return r
+}
+
 // errEnough ends the reading of a topic.
 var errEnough = errors.New("the limit is reached")
 
 // records writes the records of a topic as they are read, because there may be very many.
 func (s *Server) records(w http.ResponseWriter, r *http.Request) error {
 	topic := r.PathValue("topic")
-	q, err := parseRecordsQuery(r.URL.Query())
+	q, err := s.parseRecordsQuery(r.URL.Query())
 	if err != nil {
 		return err
-	}
-	if q.decode && s.o.Schemas == nil {
-		return badRequest("there are no schemas to decode with", "a broker with --registry or --schema", "")
 	}
 	log := s.o.Journal.ReadBack(topic, q.committed)
 	log.From = int64(q.offset)
@@ -76,13 +88,10 @@ func (s *Server) records(w http.ResponseWriter, r *http.Request) error {
 	w.Header().Set("Content-Type", typeJSON)
 	separator, written := "[", 0
 	err = log.Records(r.Context(), func(record *readback.Record) error {
-		if q.decode {
-			*record = s.o.Schemas.DecodeRecord(topic, *record)
-		}
+		*record = s.presented(topic, *record, q.decode)
 		if !q.matches(record) {
 			return nil
 		}
-		record.Timestamp = time.UnixMilli(min(max(record.Timestamp.UnixMilli(), firstTime), lastTime))
 		line, err := json.Marshal(record)
 		if err == nil {
 			_, err = io.WriteString(w, separator+string(line))

@@ -54,6 +54,8 @@ func (s *Server) routes() []route {
 		{"GET", "/topics", nil, s.listTopics},
 		{"POST", "/topics", nil, s.createTopic},
 		{"DELETE", "/topics/{topic}", nil, s.deleteTopic},
+		{"GET", "/topics/{topic}/partitions", nil, s.listPartitions},
+		{"GET", "/topics/{topic}/records", []string{"committed", "partition", "offset", "before", "limit", "contains", "decode", "event"}, s.recordPage},
 		{"POST", "/topics/{topic}/compact", nil, s.compact},
 		{"POST", "/topics/{topic}/expire-records", []string{"after"}, s.expireRecords},
 		{"POST", "/topics/{topic}/expire-producers", nil, s.expireProducers},

@@ -61,8 +61,16 @@ func (o offsetsByTopic) partitions() (all []wire.TopicPartition) {
 
 // A deletedTopic keeps its verdict. topic is nil if it was only read.
 type deletedTopic struct {
-	log   *topicLog
-	topic *topic
+	log       *topicLog
+	topic     *topic
+	lastEvent uint64 // the number of the last event before the deletion
+}
+
+// DeletedAfter reports whether a topic was deleted after the event with a number.
+func (j *Journal) DeletedAfter(name string, event uint64) bool {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	return slices.ContainsFunc(j.state.deleted, func(d deletedTopic) bool { return d.log.Name == name && event <= d.lastEvent })
 }
 
 // eachTopicLocked calls do for each topic, the deleted ones first. t is nil if no batch has arrived for it.
@@ -179,7 +187,7 @@ func (j *Journal) deleteTopicLocked(name string) {
 		delete(s.partitions, wire.TopicPartition{Topic: name, Partition: number})
 	}
 	j.ledgers -= len(log.ledgers)
-	s.deleted = append(s.deleted[max(0, len(s.deleted)+1-maxDeleted):], deletedTopic{log, s.topics[name]})
+	s.deleted = append(s.deleted[max(0, len(s.deleted)+1-maxDeleted):], deletedTopic{log, s.topics[name], s.events.count})
 	for _, r := range j.consumers.byTopic[name] {
 		r.committed, r.next = -1, -1
 	}

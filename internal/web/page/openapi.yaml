@@ -429,6 +429,38 @@ paths:
         "204": {description: It is deleted.}
         "404": {$ref: "#/components/responses/Unknown"}
         "409": {$ref: "#/components/responses/NotForTopic"}
+  /topics/{topic}/partitions:
+    get:
+      summary: The offsets and the open transactions of each partition
+      parameters:
+        - $ref: "#/components/parameters/Topic"
+      responses:
+        "200":
+          description: In the order of their numbers.
+          content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/PartitionOffsets"}}, examples: {one: {value: [{partition: 0, log_start_offset: 0, last_stable_offset: 6, high_watermark: 9, open_transactions: [{transactional_id: billing-1, producer_id: 1000, first_offset: 6, age_ms: 12000}]}]}}}}
+        "404": {$ref: "#/components/responses/Unknown"}
+  /topics/{topic}/records:
+    get:
+      summary: A page of records, with the state of their transactions
+      description: |
+        Without offset it has the last records, and of several partitions the newest by their time. Markers and the gaps of a
+        compacted topic do not count. No fault rule applies.
+      parameters:
+        - $ref: "#/components/parameters/Topic"
+        - {name: committed, in: query, description: Only what a consumer with read_committed gets., schema: {type: boolean, default: false}}
+        - {name: partition, in: query, description: Only the records of this partition., schema: {type: integer, minimum: 0}}
+        - {name: offset, in: query, description: The page has the first records from this offset on., schema: {type: integer, minimum: 0}}
+        - {name: before, in: query, description: Only records before this offset., schema: {type: integer, minimum: 0}}
+        - {name: limit, in: query, description: The number of records., schema: {type: integer, minimum: 1, maximum: 10000, default: 20}}
+        - {name: contains, in: query, description: "Only records with this text in the key, the value or a header. A search may read the whole topic.", schema: {type: string}}
+        - {name: decode, in: query, description: "As for GET /records/{topic}.", schema: {type: boolean, default: false}}
+        - {name: event, in: query, description: "The number of an event. If the topic was deleted since, the page is empty, even if there is a new topic with its name.", schema: {type: integer, minimum: 0}}
+      responses:
+        "200":
+          description: The page.
+          content: {application/json: {schema: {$ref: "#/components/schemas/RecordPage"}, examples: {one: {value: {records: [{partition: 0, offset: 7, time: "2026-01-02T03:04:05.123Z", key: o-1, value: an order, transaction: aborted}], earlier: 7}}}}}
+        "400": {$ref: "#/components/responses/Bad"}
+        "404": {$ref: "#/components/responses/Unknown"}
   /topics/{topic}/compact:
     post:
       summary: Compact a topic now
@@ -887,6 +919,48 @@ components:
       allOf:
         - {$ref: "#/components/schemas/NewRecord"}
         - {required: [partition, offset, time, key, value]}
+    RecordPage:
+      type: object
+      required: [records]
+      properties:
+        records:
+          type: array
+          description: Sorted by partition and offset. The last records of several partitions are sorted by time.
+          items:
+            type: object
+            required: [partition, offset, time, key, value]
+            properties:
+              partition: {type: integer}
+              offset: {type: integer}
+              time: {type: string, format: date-time}
+              key: {$ref: "#/components/schemas/Bytes"}
+              value: {$ref: "#/components/schemas/Bytes"}
+              headers: {$ref: "#/components/schemas/NewRecord/properties/headers"}
+              transaction: {enum: [committed, aborted, open, unknown], description: "Missing outside of a transaction. It is unknown only behind an open transaction, if its marker is too far away."}
+              held_back: {type: boolean, description: "A consumer with read_committed will get it, but only after an earlier transaction has ended."}
+        earlier: {type: integer, description: "The parameter before of the previous page. Missing at the start, and for several partitions."}
+        later: {type: integer, description: "The parameter offset of the next page. Missing at the end, and for several partitions."}
+        incomplete: {type: boolean, description: "The page may lack records, because it reads only about 32 MiB. Continue with earlier or later."}
+        topic_deleted: {type: boolean, description: See the parameter event.}
+    PartitionOffsets:
+      type: object
+      required: [partition, log_start_offset, last_stable_offset, high_watermark, open_transactions]
+      properties:
+        partition: {type: integer}
+        log_start_offset: {type: integer}
+        last_stable_offset: {type: integer, description: A consumer with read_committed gets only the records before it.}
+        high_watermark: {type: integer, description: Other consumers get the records before it.}
+        open_transactions:
+          type: array
+          description: Those with records in the partition, in the order of their first offsets.
+          items:
+            type: object
+            required: [producer_id, first_offset]
+            properties:
+              producer_id: {type: integer}
+              first_offset: {type: integer}
+              transactional_id: {type: string, description: Missing if no coordinator reports the transaction. So is age_ms.}
+              age_ms: {type: integer, minimum: 0}
     NewRecord:
       type: object
       properties:

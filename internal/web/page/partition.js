@@ -3,8 +3,8 @@ import { copiesOf, partitionOf } from "./batch.js";
 import { $, button, details, el, patch, redraw, request } from "./dom.js";
 import { boxes } from "./batch_picture.js";
 import { recordTable } from "./record_table.js";
-import { recordsPath } from "./records.js";
-import { chosen } from "./topics.js";
+import { chosen, topicPath } from "./topics.js";
+import { refreshOffsets } from "./transactions.js";
 
 const MAX_PRODUCERS = 20; // shown
 const MAX_OF_BATCH = 100; // records shown of a batch
@@ -13,32 +13,52 @@ let partitions = [];
 
 const current = (c = chosen()) => partitions.find((p) => p.topic === c?.topic && p.partition === c.partition);
 
-const loaded = new Map(); // the records of batches, by partition and offset; null while they are being loaded
+const loaded = new Map(); // the page with the records of each batch, by its key; null while it is being loaded
 
 // recordsOf shows the records of a batch, once for each time that it is stored.
 export const recordsOf = (events) => copiesOf(events).map((e, i) => {
-  const key = `${partitionOf(e)} ${e.result.base_offset}`;
+  const name = `${partitionOf(e)} ${e.result.base_offset}`;
+  const key = `${name} ${e.number}`; // a topic that is created again has the same offsets
   return details(`records ${key}`, {}, i === 0 ? "Records" : "The same records, stored again", () => {
-    if (!loaded.has(key)) load(key, e);
-    const records = loaded.get(key);
+    if (!loaded.has(key)) {
+      loaded.set(key, null);
+      load(key, e);
+    }
+    const page = loaded.get(key);
+    if (!page) return hint("Loading");
+    if (page.error) return hint(page.error);
+    if (page.topic_deleted) return hint("They were deleted with their topic.");
+    if (page.records.length === 0) return hint("They are no longer in the log.");
     const more = e.records - MAX_OF_BATCH;
-    return records ? [recordTable(e.topic, records, `Records of batch ${key}`), more > 0 && el("p", { class: "hint" }, `and ${more} more`)] : el("p", { class: "hint" }, "Loading");
+    return [recordTable(e.topic, page.records, `Records of batch ${name}`), more > 0 && hint(`and ${more} more`)];
   });
 });
 
+const hint = (text) => el("p", { class: "hint" }, text);
+
 async function load(key, e) {
-  loaded.set(key, null);
-  const query = { partition: e.partition, offset: e.result.base_offset, limit: Math.min(e.records, MAX_OF_BATCH) };
-  loaded.set(key, await request("GET", `${recordsPath(e.topic)}?${new URLSearchParams(query)}`).catch(() => []));
+  const offset = e.result.base_offset;
+  const query = new URLSearchParams({ partition: e.partition, offset, before: offset + e.records, limit: MAX_OF_BATCH, event: e.number ?? 0 });
+  const page = await request("GET", `${topicPath(e.topic)}/records?${query}`).catch((error) => error);
+  if (!loaded.has(key)) return; // the broker was reset meanwhile
+  loaded.set(key, { ...page, event: e });
   redraw();
+}
+
+// refreshBatchRecords loads the records again whose state can still change.
+function refreshBatchRecords() {
+  const mayChange = (r) => r.transaction === "open" || r.held_back;
+  return Promise.all([...loaded].filter(([, page]) => page?.records?.some(mayChange)).map(([key, page]) => load(key, page.event)));
 }
 
 export const forgetRecords = () => loaded.clear();
 
 export function setPartitions(all) { partitions = all; }
 
-// refreshPartition loads the producers of the chosen partition.
-export async function refreshPartition() {
+export const refreshPartition = () => Promise.all([refreshProducers(), refreshOffsets(), refreshBatchRecords()]);
+
+// refreshProducers loads the producers of the chosen partition.
+async function refreshProducers() {
   const p = current();
   $("partition-details").hidden = !p;
   $("choose-partition").hidden = !!p;

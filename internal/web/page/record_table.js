@@ -3,7 +3,20 @@ import { $, el, onAction, plural, redraw, table } from "./dom.js";
 import { formatJSON } from "./json.js";
 
 /** @typedef {string | null | {base64: string}} Bytes */
-/** @typedef {{partition: number, offset: number, time: string, key: Bytes, value: Bytes, headers?: {key: string, value: Bytes}[]}} StoredRecord */
+
+/**
+ * @typedef {object} StoredRecord
+ * @property {number} partition
+ * @property {number} offset
+ * @property {string} time
+ * @property {Bytes} key
+ * @property {Bytes} value
+ * @property {{key: string, value: Bytes}[]} [headers]
+ * @property {keyof typeof TRANSACTION_COLORS} [transaction]
+ * @property {boolean} [held_back]
+ */
+
+const TRANSACTION_COLORS = { committed: "good", aborted: "bad", open: "warn", unknown: "" };
 
 const PREVIEW = 200; // characters of a key or value that a closed record has, more than fit its line
 
@@ -60,6 +73,12 @@ function time(text) {
   return el("time", { title: date.toISOString() }, local.replace("T", " ").slice(0, -1));
 }
 
+/** @param {StoredRecord} r */
+const transactionOf = (r) => [
+  r.transaction ? el("span", { class: `tag ${TRANSACTION_COLORS[r.transaction]}` }, r.transaction) : el("small", {}, "none"),
+  r.held_back && [" ", el("span", { class: "tag warn", title: "A consumer with read_committed gets it after the earlier open transaction has ended." }, "held back")],
+];
+
 /**
  * @param {string} topic
  * @param {StoredRecord[]} records
@@ -67,11 +86,12 @@ function time(text) {
  * @param {boolean} [withPartition] whether the table has a column for it
  */
 export function recordTable(topic, records, label, withPartition) {
-  const columns = [withPartition && "Partition", "Offset", "Time", "Key", "Value"];
+  const withTransaction = records.some((r) => r.transaction || r.held_back);
+  const columns = [withPartition && "Partition", "Offset", withTransaction && "Transaction", "Time", "Key", "Value"];
   return el("div", { class: "records" }, table(label, columns.filter(Boolean), records.map((r) => {
     const key = `record ${topic} ${r.partition} ${r.offset}`;
     const recordKey = opened.has(key) ? content(r.key) : el("span", { class: "line" }, content(r.key, preview));
-    const cells = [`${r.partition}`, `${r.offset}`, time(r.time), el("div", { class: "key" }, recordKey), valueOf(r, key)];
+    const cells = [`${r.partition}`, `${r.offset}`, transactionOf(r), time(r.time), el("div", { class: "key" }, recordKey), valueOf(r, key)];
     return { key, cells: cells.filter((_, i) => columns[i]) };
   })));
 }

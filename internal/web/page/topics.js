@@ -28,6 +28,9 @@ export function chosen() {
   return t && { ...t, partition: t.partitions === 1 ? 0 : partition < t.partitions ? partition : ALL };
 }
 
+/** @param {string} topic */
+export const topicPath = (topic) => `/topics/${encodeURIComponent(topic)}`;
+
 /** @param {Topic} t */
 const isInternal = (t) => t.topic.startsWith("__");
 
