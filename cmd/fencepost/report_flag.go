@@ -10,6 +10,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/server/listener/certificate"
 	"github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
+	"github.com/fencepostmq/fencepost/internal/sweep/report"
 )
 
 // sources returns the files that a sweep or a single run reads.
@@ -25,10 +26,13 @@ func (f *commonFlags) sources(o sweep.Options) spec.Sources {
 	return s
 }
 
-// checkReport fails before anything starts if the file of --report is read, or cannot be written.
+// checkReport fails before anything starts if the file of --report is read, cannot be written, or has the extension of a sweep's format.
 func (f *rootFlags) checkReport(command []string) error {
 	if f.reportFile == "" {
 		return nil
+	}
+	if format := report.FormatOf(f.reportFile); format == report.HTML || format == report.JUnit {
+		return fmt.Errorf("--report %s: only fencepost sweep writes HTML and JUnit XML; want a name such as run.txt or run.json", f.reportFile)
 	}
 	o := f.program.Options
 	o.Command = command

@@ -3,6 +3,7 @@
 package main
 
 import (
+	"encoding/json"
 	"errors"
 	"os"
 	"path/filepath"
@@ -74,6 +75,8 @@ func TestReportReplacesNoSource(t *testing.T) {
 		{onlySweep, "sub/app.sh", "--scenario|sub/s.yaml|--", replaces},
 		{onlySweep, "in.jsonl", "--scenario|sub/s.yaml", replaces},
 		{onlySweep, "in.jsonl", "--scenario|broken.yaml", "unknown"},
+		{onlySingle, "run.html", "--records|0", "--report run.html: only fencepost sweep writes HTML and JUnit XML; want a name such as run.txt or run.json"},
+		{onlySingle, "run.XML", "--records|0", "only fencepost sweep writes"},
 		{onlySingle, "data/00000001.log", "--data|data", replaces},
 	} {
 		for command := range strings.SplitSeq(c.commands, ",") {
@@ -107,5 +110,13 @@ func TestReportReplacesOtherFiles(t *testing.T) {
 		if got, _ := os.ReadFile(report); code != 0 || report != os.DevNull && string(got) == reportSources[report] {
 			t.Errorf("%s has %q, exit code %d: %s", report, got, code, stderr)
 		}
+	}
+}
+
+func TestReportIsJSONByName(t *testing.T) {
+	t.Chdir(t.TempDir())
+	code, _, stderr := runCommand(t, "--report", "run.json", "--records", "0", "--", "true")
+	if got, _ := os.ReadFile("run.json"); code != 0 || !json.Valid(got) {
+		t.Errorf("got %q, exit code %d: %s", got, code, stderr)
 	}
 }

@@ -163,7 +163,7 @@ func (s session) write(w io.Writer, r fencepost.Verdict, c web.Conclusion) error
 	if s.flags.program.Effects != "" {           // then a program need not produce
 		v.Text = strings.TrimPrefix(v.Text, verdict.NothingProduced)
 	}
-	if s.flags.output == outputJSON {
+	if s.flags.output == outputJSON || report.FormatOf(s.flags.reportFile) == report.JSON {
 		e := json.NewEncoder(w)
 		e.SetIndent("", "  ")
 		return e.Encode(v)

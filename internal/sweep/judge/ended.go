@@ -64,9 +64,10 @@ func judgeEnded(decision *Decision, r *recording.Recording, b *baseline.Baseline
 		p.Text = ended.Evidence(v)
 		decision.Problems = append(ofOutputs, p)
 	default: // the verdict has found the problem, and the comparison adds the names of the records
-		p.Verdict = decision.Report
+		p.Verdict, p.VerdictLists = decision.Report, listsOfVerdict(v, decision.Report)
 		for _, named := range ofOutputs {
 			p.Verdict += fmt.Sprintf("\n%s  %s", named.Outcome, named.Text)
+			p.VerdictLists = append(p.VerdictLists, named.RecordLists()...)
 		}
 		decision.Problems = []Problem{p}
 	}

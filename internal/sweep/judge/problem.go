@@ -47,9 +47,11 @@ type Problem struct {
 	Handler         Handler          `json:"-"`
 
 	// The parts of the texts. Those that are read after Result.Redact are exported, so that it finds them.
-	Reasons     phrase.Clauses `json:"-"` // of Because, see SetBecause
-	Offer       IgnoreOffer    `json:"-"` // in Advice
-	beforeCause string         // Text without Cause; "" if it does not end with that
+	Reasons phrase.Clauses `json:"-"` // of Because, see SetBecause
+	Offer   IgnoreOffer    `json:"-"` // in Advice
+
+	VerdictLists []RecordList `json:"-"` // the records that Verdict omits
+	beforeCause  string       // Text without Cause; "" if it does not end with that
 
 	waitsIn       string // the transit sink in which its records still wait, or ""
 	awaitsInput   bool   // its records are not committed, and may be written when more input comes

@@ -9,8 +9,13 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 
+	"github.com/fencepostmq/fencepost/internal/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/judge"
+	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
 	"github.com/fencepostmq/fencepost/internal/testkit/webdriver"
 )
 
@@ -80,6 +85,46 @@ func TestPageInBrowser(t *testing.T) {
 				resize(width, got.Height)
 				saveScreenshot(t, b, fmt.Sprintf("%s-%d.png", name, width))
 			}
+		}
+	}
+}
+
+// show opens the report of a result, and returns the result of a script.
+func show[T any](t *testing.T, b *webdriver.Browser, r *result.Result, script string) (value T) {
+	page := written(t, r, HTML, false)
+	b.Call("POST", "/url", map[string]any{"url": "data:text/html;base64," + base64.StdEncoding.EncodeToString([]byte(page))}, nil)
+	b.Call("POST", "/execute/sync", map[string]any{"script": script, "args": []any{}}, &value)
+	return value
+}
+
+func TestPageParts(t *testing.T) {
+	b := webdriver.Open(t)
+
+	lost := &compare.Finding{Records: 152}
+	want := []string{"Show the 152 records (lost, invoices)"}
+	for i := range 150 { // more than Problem.Names has
+		name := fmt.Sprintf("<b>o-%d", 2*i)
+		lost.Subjects, want = append(lost.Subjects, compare.Subject{Name: name}), append(want, name)
+	}
+	want = append(want, "and 2 more that the sweep cannot name")
+	r := passing()
+	breakCell(r, "fetch/after/kill/last", judge.Problem{Outcome: cell.Lost, Sink: "invoices", Records: lost.Records, Names: judge.NamesOf(lost), Finding: lost})
+	for _, in := range []string{"#finding-0", "section > details"} {
+		got := show[[2]string](t, b, r, `const list = document.querySelector("`+in+` > .records");
+			list.parentNode.open = true;
+			const folded = list.innerText;
+			list.querySelector("summary").click();
+			return [folded, list.innerText]`)
+		if got != [2]string{want[0], strings.Join(want, "\n")} {
+			t.Errorf("%s has, folded and unfolded: %q", in, got)
+		}
+	}
+
+	const readGrid = `return [document.querySelector(".grid") !== null, document.body.innerText.includes("A gap is a fault")]`
+	for _, steps := range [][]result.CoveredStep{nil, {{Text: "Produce"}}} {
+		r.Kinds = []result.CoveredKind{{Label: "orders", Steps: steps}}
+		if got, want := show[[2]bool](t, b, r, readGrid), steps != nil; got != [2]bool{want, want} {
+			t.Errorf("with %d steps, the grid and its explanation are shown: %v", len(steps), got)
 		}
 	}
 }

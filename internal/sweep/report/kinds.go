@@ -119,6 +119,11 @@ func grids(r *result.Result) (all []grid) {
 	return all
 }
 
+// drawsGrid reports whether any kind has steps. The others only list their cells.
+func drawsGrid(all []grid) bool {
+	return slices.ContainsFunc(all, func(g grid) bool { return len(g.Rows) > 0 })
+}
+
 // gridCells returns the cells of one column, or all for "".
 func gridCells(cells []result.CoveredCell, column string) (all []gridCell) {
 	for _, c := range cells {
