@@ -84,9 +84,10 @@ func testDoubleClick(t *testing.T, b *browser) {
 func testResetFromElsewhere(t *testing.T, b *browser) {
 	h := b.visit(t)
 	h.produceExamples()
-	b.await(rows + ` === 6`)
+	b.await(rows + ` === 6 && document.querySelectorAll("#verdict .topic").length === 2`)
 	h.do(httpCall{method: "POST", path: "/reset"})
 	b.await(rows + ` === 0 && document.querySelectorAll("#verdict .topic").length === 0`)
+	b.await(`!document.querySelector("[data-details=examples]").open`)
 	checkConsole(t, b)
 }
 

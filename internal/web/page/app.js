@@ -3,7 +3,7 @@ import { addEvent, addMissed, clearBatches, startBatches } from "./batch_list.js
 import { refreshBrokers, startBrokers } from "./brokers.js";
 import { refreshCommand } from "./command.js";
 import { isLive, setFailure, startConnection } from "./connection.js";
-import { $, button, onChange, onRedraw, patch, request } from "./dom.js";
+import { $, button, keepClosed, onChange, onRedraw, patch, request } from "./dom.js";
 import { explain } from "./examples.js";
 import { refreshRules, startFaults } from "./faults.js";
 import { featured, forgetChoice, startFeatured } from "./featured.js";
@@ -70,6 +70,7 @@ function event(e) {
   addEvent(e);
   eventArrived(e);
   scheduleRefresh();
+  if (e.kind === "batch") keepClosed("examples"); // otherwise the page would jump at each reset of a test suite
 }
 
 startVerdict();

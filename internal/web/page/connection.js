@@ -1,6 +1,7 @@
 // The connection to the server: the stream of events, and the banner that says why the page is not up to date.
 import { $, onRedraw, parse, patch, redraw, request } from "./dom.js";
 
+/** @typedef {"connecting" | "live" | "paused" | "gone"} State */
 /** @typedef {{number: number, time: string}} StoredEvent */
 /** @typedef {{kafka: string[], seed: number | string, version: string, decodes?: boolean}} Health */
 /**
@@ -15,7 +16,7 @@ const RETRY_INTERVAL = 1000; // ms, while the server does not respond
 const CHECK_INTERVAL = 2000; // ms between two checks that the server responds
 const RESPONSE_TIMEOUT = 4000; // ms; a server that is suspended keeps its connections open
 
-/** @type {"connecting" | "live" | "paused" | "gone"} */
+/** @type {State} */
 let state = "connecting";
 let failure = ""; // why the last refresh has failed
 let connection = new AbortController();
@@ -36,7 +37,7 @@ function draw() {
   else if (state === "paused") document.title = "Paused – Fencepost"; // the tab must not show an old verdict
 }
 
-/** @param {typeof state} next */
+/** @param {State} next */
 function setState(next) {
   state = next;
   if (isLive()) redraw(); // also restores the title

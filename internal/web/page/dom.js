@@ -60,6 +60,9 @@ const opened = new Map(); // whether an element of details is open, by its key
 
 export const isOpen = (key, atFirst = false) => opened.get(key) ?? atFirst;
 
+// keepClosed keeps an element of details closed until the user opens it.
+export function keepClosed(key) { opened.set(key, isOpen(key)); }
+
 // details creates an element that opens. Its content is created only while it is open.
 export function details(key, { atFirst = false, ...attributes }, summary, content) {
   const open = isOpen(key, atFirst);
