@@ -40,7 +40,7 @@ func (r *eventLog) all() []Event {
 	recent := slices.Concat(r.ring[r.position:], r.ring[:r.position])
 	recent = recent[len(recent)-int(min(r.count, uint64(len(recent)))):]
 	if len(recent) == 0 {
-		return recent
+		return []Event{} // [] in JSON
 	}
 	older, _ := slices.BinarySearchFunc(r.notable, recent[0].Number, func(e Event, n uint64) int { return cmp.Compare(e.Number, n) })
 	return slices.Concat(r.notable[:older], recent)
