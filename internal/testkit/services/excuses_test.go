@@ -43,8 +43,8 @@ func TestExcusesOfServices(t *testing.T) {
 		{"a count of attempts is printed", "fatal", design{style: style{Attempts: true}, Sink: toTopic}, cell.ExactlyOnce, result.Passed, "differs after a fault"},
 
 		{"at least once allows a repeated amount", "STORE/after/cut/2", design{Sink: toBalance, Rate: 3, AtLeastOnce: true}, cell.WrongValue, result.Passed, "repeated work explains it"},
-		{"also if its writes are taken for polls", "fetch/after/sigterm",
-			design{Sink: toBalance, AtLeastOnce: true, Commits: never, Counts: true, Works: timedBatches, BatchSize: 5, FlushAfter: 2300 * time.Millisecond}, cell.WrongValue, result.Undecided, ""},
+		{"also if it writes seconds after its last request", "fetch/after/sigterm",
+			design{Sink: toBalance, AtLeastOnce: true, Commits: never, Counts: true, Works: timedBatches, BatchSize: 5, FlushAfter: 2300 * time.Millisecond}, cell.WrongValue, result.Passed, "repeated work explains it"},
 		{"but not a lost one", "offset_commit/after/kill", design{Sink: toBalance, Rate: 3, AtLeastOnce: true, Commits: beforeWork}, cell.WrongValue, result.Failed, ""},
 		{"nor one that no repeat has written", cut, design{Sink: toTable, AtLeastOnce: true, AddsAtRetry: true}, cell.WrongValue, result.Failed, ""},
 	} {
