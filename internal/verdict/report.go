@@ -158,8 +158,9 @@ type Topic struct {
 	certainExtra      int    // of extra, those that are certainly duplicates
 	committed         uint64 // records that are compared with Expected
 	promise           Promise
-	final, strict     bool // see Query
-	incomplete        bool // not all records could be judged
+	final, strict     bool   // see Query
+	incomplete        bool   // not all records could be judged
+	marks             *Marks // nil unless the query is WithMarks
 }
 
 // Counts has the number of records and batches of a topic by their outcome.
@@ -257,7 +258,8 @@ type Query struct {
 	// the broker expects.
 	Records map[string]uint64
 
-	expectIn map[string]Promise // see Criteria
+	expectIn  map[string]Promise // see Criteria
+	withMarks bool               // see WithMarks
 }
 
 // ParseRecords reads the expected number of records of a topic, written TOPIC=N.

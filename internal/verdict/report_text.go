@@ -48,6 +48,17 @@ func choose[N int | int32 | uint64](n N, one, many string) string {
 // NothingProduced is the first line of a report without topics.
 const NothingProduced = "no batch was produced\n"
 
+// Since says from when on a report counts, such as "since the last reset". It is empty if there were no records before that.
+func Since(r *Report) string {
+	switch {
+	case r.wasReset:
+		return "since the last reset"
+	case r.resumed:
+		return "since the start"
+	}
+	return ""
+}
+
 // String is the verdict on each topic, and what it does not cover.
 func (r Report) String() string { return Text(r, r.State.Result()) }
 
@@ -60,10 +71,8 @@ func Text(r Report, result Result) string {
 	}
 	if len(r.Ignored) > 0 {
 		fmt.Fprintf(&b, "not judged: %s\n", strings.Join(r.Ignored, ", "))
-	} else if len(r.Topics) == 0 && r.wasReset {
-		b.WriteString("no batch was produced since the last reset\n")
-	} else if len(r.Topics) == 0 && r.resumed {
-		b.WriteString("no batch was produced since the start\n")
+	} else if since := Since(&r); len(r.Topics) == 0 && since != "" {
+		fmt.Fprintf(&b, "no batch was produced %s\n", since)
 	} else if len(r.Topics) == 0 {
 		b.WriteString(NothingProduced)
 	}
@@ -92,7 +101,8 @@ func (t *Topic) text(ofRun Result) string {
 	if t.Deleted {
 		name += " (deleted)"
 	}
-	fmt.Fprintf(&b, "%s %s\n", name, t.headline(ofRun))
+	h := HeadlineOf(t, ofRun)
+	fmt.Fprintf(&b, "%s %s%s\n", name, h.Claim, h.Detail)
 	for _, kind := range Kinds {
 		t.write(&b, kind)
 	}
@@ -114,40 +124,49 @@ func (t *Topic) text(ofRun Result) string {
 	return b.String()
 }
 
-// headline is the state of the topic. It never claims a state without the doubts about it.
-func (t *Topic) headline(ofRun Result) string {
+// A Headline is the state of a topic in words. Claim and Detail follow its name.
+type Headline struct {
+	Claim  string // such as: is exactly once
+	Detail string // begins with a space or a colon, or is empty
+	IsKept bool   // the claim is that the topic has kept its promise
+}
+
+// HeadlineOf returns the headline of a topic in a run with a result. It never claims a state without the doubts about it.
+func HeadlineOf(t *Topic, ofRun Result) Headline {
 	promise, doubts := "exactly once", unless(t.Doubts)
 	if t.State == AtLeastOnce || t.State == NotExactlyOnce && t.promise == PromiseAtLeastOnce {
 		promise = "at least once"
 	}
-	claim := "is " + promise + doubts
+	h := Headline{Claim: "is " + promise, Detail: doubts, IsKept: true}
 	if ofRun == ResultUndecided && t.State == ExactlyOnce {
-		claim = "has no finding"
+		h = Headline{Claim: "has no finding"}
 	}
+	seed, counts := fmt.Sprintf(" (seed %d)", t.Seed), ": "+t.Counts.summary()
 	switch {
 	case t.State == NotExactlyOnce && t.strict && !t.failed():
-		return fmt.Sprintf("fails the strict check (seed %d): it is %s%s", t.Seed, promise, doubts)
+		return Headline{Claim: "fails the strict check", Detail: seed + ": it is " + promise + doubts}
 	case t.State == NotExactlyOnce:
-		return fmt.Sprintf("is not %s (seed %d)", promise, t.Seed)
+		return Headline{Claim: "is not " + promise, Detail: seed}
 	case t.State == Undecided:
-		return t.undecidedHeadline(ofRun)
+		return t.undecidedHeadline(ofRun, seed)
 	case t.State == Pending && t.Pending == 0:
-		return "is pending: not everything could be judged"
+		return Headline{Claim: "is pending", Detail: ": not everything could be judged"}
 	case t.State == Pending:
-		return "is pending: a client may still send " + text.Plural(t.Pending, "record", "records")
+		return Headline{Claim: "is pending", Detail: ": a client may still send " + text.Plural(t.Pending, "record", "records")}
 	case t.finished: // it has records, although the counts may show none
 	case t.Counts.Batches == 0 && t.read:
-		return claim + ": it was only read"
+		counts = ": it was only read"
 	case t.Counts.Batches == 0:
-		return "has no records"
+		return Headline{Claim: "has no records"}
 	case t.Counts.Records == t.Counts.Aborted:
-		return "has no committed records: " + t.Counts.summary()
+		return Headline{Claim: "has no committed records", Detail: counts}
 	}
-	return claim + ": " + t.Counts.summary()
+	h.Detail += counts
+	return h
 }
 
 // undecidedHeadline has the word UNDECIDED only if that is the result of the run, too.
-func (t *Topic) undecidedHeadline(ofRun Result) string {
+func (t *Topic) undecidedHeadline(ofRun Result, seed string) Headline {
 	state, counts := "in doubt", t.Counts.summary()
 	if ofRun == ResultUndecided {
 		state = ofRun.Word()
@@ -155,7 +174,7 @@ func (t *Topic) undecidedHeadline(ofRun Result) string {
 	if t.Counts.Batches == 0 && t.read {
 		counts = "it was only read"
 	}
-	return fmt.Sprintf("is %s (seed %d): %s", state, t.Seed, counts)
+	return Headline{Claim: "is " + state, Detail: seed + ": " + counts}
 }
 
 // write writes the first findings of a kind. If findings in a row have the same cause or advice, it writes that once,

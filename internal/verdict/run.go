@@ -195,6 +195,9 @@ func newTopic(run *Run, o *Observed, found *check.Topic, groups []*check.Group, 
 	if t.isSuspected() {
 		t.DecidedBy = c.decidedBy(DoubtEqual)
 	}
+	if q.withMarks {
+		t.marks = newMarks(o.Topic, found, t.Doubts)
+	}
 	return t
 }
 

@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/fencepostmq/fencepost/internal/verdict/journal"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -120,7 +121,7 @@ func testVerdict(t *testing.T, b *browser) {
 	h.produce(batch{topic: "orders", producer: 1000, records: 2})
 	h.produce(batch{topic: "audit", records: 2})
 	b.await(headline + ` === "… 1 of 2 topics is pending"`)
-	b.await(`document.querySelector("#passed-topics .good summary").textContent === "✓ audit exactly once: 2 records"`)
+	b.await(`document.querySelector("#passed-topics summary").textContent === "– audit has no finding: 2 records in 1 batch"`)
 	run[any](b, `document.getElementById("final").click()`)
 	b.await(headline + ` === "✗ 1 of 2 topics is not exactly once"`)
 	b.await(`document.title === "✗ 1 of 2 topics is not exactly once – Fencepost"`)
@@ -257,21 +258,19 @@ func testFindingPicture(t *testing.T, b *browser) {
 	checkConsole(t, b)
 }
 
-// The page draws a finding before its events arrive, and after the broker has dropped them.
+// The page draws a finding of which the broker has dropped an event.
 func testPictureWithoutEvents(t *testing.T, b *browser) {
-	h := newHarness(t)
-	h.addRule(loseEveryAck)
+	h := newHarnessWith(t, journal.Options{RecentEvents: 1})
+	h.addRule("disconnect after produce")
 	h.produce(batch{topic: "orders", records: 29})
-	h.produce(batch{topic: "orders", records: 29})
-	b.visitServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if r.URL.Path == "/events" {
-			r.URL.RawQuery = "since=2"
-		}
-		h.server.handler.ServeHTTP(w, r)
-	}))
+	h.produce(batch{topic: "orders", records: 30}) // another batch without a fault, so its event is routine
+	h.produceNonidempotent(1)
+	b.visitServer(t, h.server.handler)
 	t.Cleanup(func() { h.server.Shutdown(t.Context()) }) //nolint:errcheck // only event streams are open
-	b.await(`document.getElementById("open-topics").innerText.includes("This is the first of these 29 records.")`)
-	b.await(pictureText("#open-topics") + `.includes("The producer sends a batch with this record.")`)
+	b.await(pictureText("#open-topics") + `.includes("It appends the record at offset 29.")`)
+	b.await(pictureText("#open-topics") + `.includes("✗ Each record is stored twice.")`)
+	b.await(`!` + pictureText("#open-topics") + `.includes("This is broker")`)
+	b.await(`document.getElementById("missed").innerText.startsWith("1 event is not on this page.")`)
 	checkConsole(t, b)
 }
 
@@ -372,7 +371,7 @@ func testReadAndWrite(t *testing.T, b *browser) {
 
 func testBrokersAndGroups(t *testing.T, b *browser) {
 	b.visit(t)
-	b.await(`document.getElementById("groups").innerText.replace(/\s+/g, " ").includes("billing Stable total lag 2 Rebalance")`)
+	b.await(`document.getElementById("groups").innerText.replace(/\s+/g, " ").includes("billing Stable 2 offsets behind Rebalance")`)
 	b.choosePartition(0)
 	press := func(label string) {
 		t.Helper()
@@ -405,7 +404,9 @@ func testEscaping(t *testing.T, b *browser) {
 	}
 	h.produce(batch{topic: "orders", first: 1, records: 1, client: "a\u202eb"})
 	b.await(`!document.getElementById("more").hidden`)
-	run[any](b, `document.getElementById("more").click(); document.querySelector("#batches > li > details:not([open]) summary").click()`)
+	run[any](b, `document.getElementById("more").click()`)
+	b.await(rows + ` > 2`) // two batches, and the records of the open one
+	run[any](b, `document.querySelector("#batches > li > details:not([open]) summary").click()`)
 	b.await(`document.body.textContent.includes("a\\u202eb") && !document.body.textContent.includes("\u202e")`)
 	checkConsole(t, b)
 }
@@ -460,7 +461,7 @@ func testPageReset(t *testing.T, b *browser) {
 	run[any](b, `document.querySelector("[data-do=reset]").click()`)
 	b.call("POST", "/alert/accept", nil, nil)
 	b.await(`document.getElementById("batches").innerText === "No batches."`)
-	b.await(headline + ` === "Nothing was produced yet"`)
+	b.await(headline + ` === "Nothing was produced since the last reset"`)
 	if n := len(h.journal.Events()); n != 0 {
 		t.Errorf("the broker has %d events", n)
 	}

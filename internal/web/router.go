@@ -25,6 +25,7 @@ func (s *Server) routes() []route {
 		{"GET", "/", nil, asset("index.html")},
 		{"GET", "/page/{file}", nil, pageFile},
 		{"GET", "/verdict", []string{"topic", "wait", "final", "test", "expect", "ignore", "ordered", "strict", "language", "records", "findings"}, s.verdict},
+		{"GET", "/overview", []string{"wait", "final", "findings", "topic", "notable", "until", "feature"}, s.overview},
 		{"GET", "/events", []string{"since", "follow", "limit", "topic", "client", "faults-only"}, s.events},
 		{"GET", "/faults", nil, s.listFaults},
 		{"POST", "/faults", nil, s.addFault},

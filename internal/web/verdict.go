@@ -107,11 +107,9 @@ func (s *Server) verdict(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	shown := verdict.MaxFindings
-	if text := r.URL.Query().Get("findings"); text != "" {
-		if shown, err = strconv.Atoi(text); err != nil || shown < 0 {
-			return badRequest(fmt.Sprintf("invalid findings %q", text), "a number from 0 on", "")
-		}
+	shown, err := parseFindings(r.URL.Query(), verdict.MaxFindings)
+	if err != nil {
+		return err
 	}
 	isTest, err := parseBool(r.URL.Query(), "test")
 	if err != nil {
@@ -148,6 +146,26 @@ func (s *Server) verdict(w http.ResponseWriter, r *http.Request) error {
 	w.Header().Set("Content-Type", typeText+"; charset=utf-8")
 	_, err = io.WriteString(w, v.Text)
 	return err
+}
+
+// parseFindings returns the parameter findings, which is how many of each topic are listed.
+func parseFindings(values url.Values, byDefault int) (int, error) {
+	text := values.Get("findings")
+	if text == "" {
+		return byDefault, nil
+	}
+	n, err := strconv.Atoi(text)
+	if err != nil || n < 0 {
+		return 0, badRequest(fmt.Sprintf("invalid findings %q", text), "a number from 0 on", "")
+	}
+	return n, nil
+}
+
+// finish waits for the last requests of clients that have ended, unless the query waits by itself.
+func (s *Server) finish(ctx context.Context, q verdict.Query) {
+	if q.Final && q.Wait == 0 && s.o.Finish != nil {
+		s.o.Finish(ctx)
+	}
 }
 
 // extendDeadline lets the response take longer by the time that the request waits.
@@ -188,9 +206,7 @@ func parseQuery(values url.Values) (q verdict.Query, err error) {
 // computeVerdict returns an error for a topic without batches, because otherwise a misspelled topic would
 // be reported as exactly once.
 func (s *Server) computeVerdict(ctx context.Context, q verdict.Query) (verdict.Report, error) {
-	if q.Final && q.Wait == 0 && s.o.Finish != nil {
-		s.o.Finish(ctx)
-	}
+	s.finish(ctx, q)
 	v, err := s.o.Journal.Verdict(ctx, q)
 	if err != nil {
 		return v, err

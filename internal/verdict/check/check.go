@@ -90,10 +90,11 @@ type Topic struct {
 	Count      *Count // nil unless it is wrong
 	Doubts     map[string]*Doubt
 	Pending    int
-	Reordered  int    // records; they are findings only with Truth.Ordered
-	Unreadable string // the id of a transaction whose records were needed, and had been removed
-	Overruled  int    // findings that the truth has removed
-	HasEqual   bool   // the program has written equal records, not counting retries
+	Waiting    []Intent // that a client may still send again, also those that arrived too late to count as pending
+	Reordered  int      // records; they are findings only with Truth.Ordered
+	Unreadable string   // the id of a transaction whose records were needed, and had been removed
+	Overruled  int      // findings that the truth has removed
+	HasEqual   bool     // the program has written equal records, not counting retries
 
 	extra      int  // stored copies beyond the first of each intent
 	onPurpose  bool // the application writes equal records
@@ -135,6 +136,10 @@ type Doubt struct {
 	Group     string        // for DoubtReadAgain and DoubtPassed
 	Ambiguous bool          // see Group
 	Resumed   bool          // for DoubtAborted: the transaction may have had records before the broker's start
+
+	// The records that it is about, if the history has them.
+	Intents []Intent
+	Places  []facts.Place // for DoubtBeforeRestart: the batch of each record
 }
 
 // A checker has the arguments of Check, and what it has derived from them.
@@ -218,6 +223,12 @@ func (t *Topic) doubt(kind string, records int, example *facts.Record) *Doubt {
 	}
 	t.Doubts[kind].Records += records
 	return t.Doubts[kind]
+}
+
+// doubtIntent adds one record to a doubt.
+func (t *Topic) doubtIntent(kind string, x Intent, example *facts.Record) {
+	d := t.doubt(kind, 1, example)
+	d.Intents = append(d.Intents, x)
 }
 
 // Late reports whether a client may have given up before the response. A client under fault rules may have short timeouts. Others

@@ -12,7 +12,8 @@ func (c *checker) checkRestart() {
 	isVisible := func(at facts.Place) bool { return c.log.Partitions[at.Partition].Fate(at.Offset) == facts.Visible }
 	for i := range c.EqualToEarlier {
 		if e := &c.EqualToEarlier[i]; isVisible(e.Earlier) && isVisible(e.Later) {
-			c.topic(e.Later.Topic).doubt(DoubtBeforeRestart, 1, &e.Record)
+			d := c.topic(e.Later.Topic).doubt(DoubtBeforeRestart, 1, &e.Record)
+			d.Places = append(d.Places, e.Later)
 		}
 	}
 }

@@ -99,7 +99,8 @@ func (c *topicChecker) checkClass(k class) {
 		elsewhere = elsewhere || x[0].First().Connection != k.intents[0][0].First().Connection
 	}
 	if visible > 1 && (elsewhere || !c.FirstFault.IsZero() || len(c.readAgainAt) > 0) {
-		c.doubt(DoubtEqual, visible-1, k.newest.Record)
+		d := c.doubt(DoubtEqual, visible-1, k.newest.Record)
+		d.Intents = append(d.Intents, k.intents...)
 	}
 }
 
@@ -134,12 +135,12 @@ func (c *topicChecker) judge(x Intent, stored []*Send, k *class) {
 		c.explain(x)
 		c.Findings = append(c.Findings, f)
 	case doubt != "":
-		c.doubt(doubt, 1, last.Record)
+		c.doubtIntent(doubt, x, last.Record)
 	}
 	otherStamp := func(s *Send) bool { return !sameStamp(s, last) }
 	repeatedUnasked := func(s *Send) bool { return s.next != nil && rewound(s, s.next) }
 	if f.Kind == "" && len(x) > 1 && !last.Identified && (len(k.intents) > 1 || slices.ContainsFunc(x, otherStamp) || slices.ContainsFunc(x, repeatedUnasked)) {
-		c.doubt(DoubtReplaced, 1, last.Record)
+		c.doubtIntent(DoubtReplaced, x, last.Record)
 	}
 }
 
@@ -173,6 +174,7 @@ func (c *topicChecker) mayBeStored(x Intent, k *class) bool {
 }
 
 func (c *topicChecker) addPending(x Intent) {
+	c.Waiting = append(c.Waiting, x)
 	if c.Asked.IsZero() || !x[0].First().Arrived.After(c.Asked) {
 		c.Pending++
 	}

@@ -93,7 +93,7 @@ func (t *Topic) overrule(kinds ...string) {
 			return false
 		}
 		if t.Overruled++; slices.ContainsFunc(f.Intent.Stored(), (*Send).needsRepeat) {
-			t.doubt(DoubtUnheard, 1, f.Intent[0].Record)
+			t.doubtIntent(DoubtUnheard, f.Intent, f.Intent[0].Record)
 		}
 		return true
 	})

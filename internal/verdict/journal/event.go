@@ -120,8 +120,8 @@ func (r *ClientResponse) Lost() bool { return r.Status == Closed || r.Status == 
 // succeeded reports whether the client got the response that it asked for, and no error.
 func (r *ClientResponse) succeeded() bool { return r.Confirmed() || r.Status == NotRequested }
 
-// isRoutine reports whether the batch was stored and acknowledged at its first delivery.
-func (e *Event) isRoutine() bool {
+// IsRoutine reports whether an event is of a batch that was stored and acknowledged at its first delivery, without a fault.
+func IsRoutine(e *Event) bool {
 	return e.Result.Outcome == Accepted && e.Attempt <= 1 && e.Response.succeeded() && len(e.Rules) == 0
 }
 

@@ -30,7 +30,7 @@ func (r *eventLog) add(e *Event) {
 	if r.position++; r.position == r.maxRecent {
 		r.position = 0
 	}
-	if !e.isRoutine() && len(r.notable) < r.maxNotable {
+	if !IsRoutine(e) && len(r.notable) < r.maxNotable {
 		r.notable = append(r.notable, *e)
 	}
 }
@@ -50,8 +50,12 @@ func (r *eventLog) all() []Event {
 // responses.
 func (j *Journal) Events() (all []Event) {
 	j.withLock(func() { all = j.state.events.all() })
+	j.shortenProducerIDs(all)
+	return all
+}
+
+func (j *Journal) shortenProducerIDs(all []Event) {
 	for i := range all {
 		all[i].ProducerID = j.ProducerTag.Short(all[i].ProducerID)
 	}
-	return all
 }

@@ -1,27 +1,22 @@
 // The page shows the verdict, the fault rules, the batches, the brokers, the groups and the topics. It uses only the HTTP API, see openapi.yaml.
-import { addEvent, addMissed, clearBatches, startBatches } from "./batch_list.js";
 import { refreshBrokers, startBrokers } from "./brokers.js";
 import { refreshCommand } from "./command.js";
 import { isLive, setFailure, startConnection } from "./connection.js";
-import { $, button, keepClosed, onChange, onRedraw, patch, request } from "./dom.js";
-import { explain } from "./examples.js";
+import { $, button, keepClosed, onChange, patch, request } from "./dom.js";
 import { refreshRules, startFaults } from "./faults.js";
-import { featured, forgetChoice, startFeatured } from "./featured.js";
 import { refreshGroups, startGroups } from "./groups.js";
+import { clearOverview, refreshOverview, startOverview } from "./overview.js";
 import { forgetRecords, refreshPartition } from "./partition.js";
 import { refreshRecords, showChosen, startRecords } from "./records.js";
 import { refreshTopics, startTopics } from "./topics.js";
-import { eventArrived, hasFindings, hasTopics, refreshVerdict, startVerdict } from "./verdict.js";
+import { eventArrived } from "./verdict.js";
 
 const REFRESH_DELAY = 400; // ms from an event to the next refresh, and between two refreshes at least twice as long as one takes
 const REFRESH_INTERVAL = 5000; // ms without events
 
-const drawExample = () => patch($("example"), featured(hasFindings()) ?? explain(hasTopics()));
-
 // clear forgets all events, after a reset of the broker.
 function clear() {
-  clearBatches();
-  forgetChoice();
+  clearOverview();
   forgetRecords();
   scheduleRefresh();
 }
@@ -36,9 +31,8 @@ async function refresh() {
   refreshing = true;
   const began = performance.now();
   try {
-    await Promise.all([refreshVerdict(), refreshRules(), refreshBrokers(), refreshTopics(), refreshCommand()]);
+    await Promise.all([refreshOverview().then(refreshTopics), refreshRules(), refreshBrokers(), refreshCommand()]); // the first batch chooses the topic
     setFailure("");
-    drawExample();
     await Promise.all([refreshRecords(), refreshPartition().catch(() => {})]); // its topic may just have been deleted
   } catch (e) {
     setFailure(e.error ?? `${e}`);
@@ -67,24 +61,20 @@ function connected(health) {
 }
 
 function event(e) {
-  addEvent(e);
   eventArrived(e);
   scheduleRefresh();
   if (e.kind === "batch") keepClosed("examples"); // otherwise the page would jump at each reset of a test suite
 }
 
-startVerdict();
+startOverview(scheduleRefresh);
 startFaults();
-startBatches();
-startFeatured();
 startTopics(() => { showChosen(); refreshPartition().catch(() => {}); });
 startRecords();
 startGroups();
 startBrokers();
-onRedraw(drawExample);
 onChange("reset", async () => {
   if (!confirm("Delete all events and counters? Topics, records and fault rules stay.")) return;
   await request("POST", "/reset").catch((e) => setFailure(e.error)); // the stream reports the reset, to all tabs
 });
-startConnection({ connected, cleared: clear, event, missed: addMissed });
+startConnection({ connected, cleared: clear, event });
 setInterval(() => isLive() && refreshWithGroups(), REFRESH_INTERVAL); // the counters of rules and the groups change without events

@@ -1,146 +1,90 @@
 // The list of batches. Each line has all attempts to write one batch, and opens to its picture.
-import { batches, isNonidempotent, keyOf, partitionOf } from "./batch.js";
-import { $, details, el, isOpen, number, onAction, onRedraw, patch, plural, range } from "./dom.js";
+import { picture, tag } from "./batch_picture.js";
+import { $, details, el, isOpen, onAction, onRedraw, patch, plural } from "./dom.js";
 import { toggleChoice } from "./featured.js";
 import { recordsOf } from "./partition.js";
-import { picture } from "./batch_picture.js";
 
-const MAX_ROWS = 200;
-const MAX_BATCHES = 5000; // kept, and not more than twice as many for a short time
-const MAX_ATTEMPTS = 4; // shown in a line
-const MAX_NEW = 30; // batches that may arrive between two draws; more are too many to read
-const DRAW_INTERVAL = 400; // ms
+const MAX_NEW = 30; // events that may arrive between two loads; more are too many to read
+const TRANSACTION_LOOKS = { committed: "good", aborted: "warn", open: "retry" };
+const EMPTY = { rows: [], newer: 0, older: 0, topics: [], last_event: 0, forgotten: 0 };
 
-let missed = 0;
-let newest = 0; // the number of the first event of the newest batch that is shown
-let counted = 0; // batches that had arrived at the last draw
-let arrived = 0;
-let timer = 0;
-
-export function addEvent(e) {
-  const key = keyOf(e);
-  if (!batches.has(key)) {
-    batches.set(key, []);
-    arrived++;
-  }
-  batches.get(key).push(e);
-  if (batches.size > 2 * MAX_BATCHES) forget();
-  schedule();
-}
-
-const isRoutine = ([e, ...others]) => others.length === 0 && !e.rules && e.response.code === 0;
-
-// forget deletes the oldest batches, those without faults and retries first.
-function forget() {
-  for (const routine of [true, false]) {
-    for (const [key, events] of batches) {
-      if (batches.size <= MAX_BATCHES) return;
-      if (!routine || isRoutine(events)) batches.delete(key);
-    }
-  }
-}
-
-// schedule draws everything that arrives within an interval together.
-function schedule() {
-  timer ||= setTimeout(() => { timer = 0; draw(); }, DRAW_INTERVAL);
-}
+let list = EMPTY;
+let until = 0; // the number of the newest row of the older page that the user has chosen, or 0
+let wantsNewest = true; // the next list replaces the rows, even if one is open
+let isFast = false; // more batches arrive than anyone can read
 
 const clock = new Intl.DateTimeFormat([], { hour: "2-digit", minute: "2-digit", second: "2-digit", fractionalSecondDigits: 3, hour12: false });
 
-// Red is only for findings of the verdict. An error response may be correct.
-const RESULTS = {
-  accepted: ["good", "stored"], duplicate: ["retry", "recognized"], not_received: ["warn", "not stored"], processed: ["", "handled"], unknown: ["warn", "unknown"],
-  out_of_order: ["warn", "out of order"], fenced: ["warn", "fenced"], rejected: ["warn", "rejected"],
-};
-
-function responseOf({ kind, response }) {
-  switch (response.status) {
-    case "connection_closed": return "✗ response lost";
-    case "dropped": return "✗ response dropped";
-    case "not_requested": return "no response";
-  }
-  return response.code !== 0 ? `✗ ${response.error}` : kind === "batch" ? "✓ acknowledged" : "returned";
-}
-
-function nameOf(e) {
-  if (e.kind !== "batch") return [el("b", {}, e.api)];
-  const numbers = isNonidempotent(e) ? "without idempotence" : `with ${e.records === 1 ? "sequence" : "sequences"} ${range(e.first_sequence, e.last_sequence)} of producer ${e.producer_id}, epoch ${e.epoch}`;
-  const records = `${plural(e.records, "record")} ${numbers}`;
-  return [el("b", {}, partitionOf(e)), " ", el("small", {}, records)];
-}
-
-function attempt(e, i, events) {
-  const again = e.result.outcome === "accepted" && events.slice(0, i).some((o) => o.result.outcome === "accepted");
-  const [color, word] = again ? ["bad", "stored again"] : RESULTS[e.result.outcome];
-  return el("span", {}, el("span", { class: `tag ${color}` }, word), " ", responseOf(e));
-}
-
-function row([key, events]) {
-  const [first] = events;
-  return el("li", { "data-key": key }, details(`batch ${key}`, {}, [
-    el("span", { class: "time" }, clock.format(new Date(first.time))),
-    el("span", { class: "name" }, nameOf(first)),
-    el("span", { class: "attempts" }, events.slice(0, MAX_ATTEMPTS).map(attempt), events.length > MAX_ATTEMPTS && `and ${events.length - MAX_ATTEMPTS} more`),
-  ], () => content(events)));
-}
-
-function content(events) {
-  if (events[0].kind !== "batch") return events[0].rules.map((r) => el("p", { class: "hint" }, "caused by ", el("code", {}, r)));
-  return [picture(events.toSorted((a, b) => a.attempt - b.attempt)), recordsOf(events)];
-}
-
-const isShown = ([e, ...others]) => ($("topic").value === "" || e.topic === $("topic").value) && (!$("notable").checked || !isRoutine([e, ...others]));
+const row = (r) => el("li", { "data-key": r.key }, details(`batch ${r.key}`, {}, [
+  el("span", { class: "time" }, clock.format(new Date(r.time))),
+  el("span", { class: "name" }, el("b", {}, r.name), r.records && [" ", el("small", {}, r.records)]),
+  el("span", { class: "attempts" },
+    r.attempts.map((a) => el("span", {}, tag(a.result), " ", a.response)),
+    r.more_attempts > 0 && `and ${r.more_attempts} more`,
+    r.transaction && el("span", { class: "transaction" }, tag({ look: TRANSACTION_LOOKS[r.transaction], text: r.transaction })),
+    r.remark && el("span", { class: "remark" }, tag(r.remark))),
+], () => (r.picture ? [picture(r.picture), recordsOf(r.picture.copies)] : r.rules.map((rule) => el("p", { class: "hint" }, "caused by ", el("code", {}, rule))))));
 
 function draw() {
-  showTopics();
-  const all = [...batches].filter(([, events]) => isShown(events));
-  // While more arrive than anyone can read, and while a batch is open, the list stays as it is.
-  const fast = arrived - counted > MAX_NEW && newest > 0;
-  counted = arrived;
-  if (fast) schedule();
-  else if (!all.some(([key, events]) => events[0].number <= newest && isOpen(`batch ${key}`))) newest = Infinity;
-  const rows = all.filter(([, events]) => events[0].number <= newest);
-  const waiting = all.length - rows.length;
-  if (newest === Infinity) newest = Math.max(0, ...rows.map(([, events]) => events[0].number));
-  $("more").hidden = waiting === 0;
-  patch($("more"), `Show ${plural(waiting, "new batch", "new batches")}`);
-  $("missed").hidden = missed === 0;
-  patch($("missed"), `${number(missed)} events are not on this page. The broker keeps only the newest, and of the older ones faults and retries.`);
-  patch($("batches"), rows.length > 0 ? rows.slice(-MAX_ROWS).reverse().map(row) : el("li", { class: "hint" }, "No batches."));
-}
-
-// showNew shows all batches that have arrived.
-function showNew() {
-  newest = 0;
-  counted = arrived;
-  draw();
-}
-
-// showTopics lists the topics in the filter.
-function showTopics() {
-  const topics = new Set([...batches.values()].map(([e]) => e.topic).filter(Boolean));
+  const topics = new Set([...list.topics, $("topic").value].filter(Boolean));
   patch($("topic"), ["", ...[...topics].sort()].map((t) => el("option", { value: t, "data-key": t }, t || "all topics")));
+  $("more").hidden = list.newer === 0;
+  patch($("more"), `Show ${until > 0 ? plural(list.newer, "newer batch", "newer batches") : plural(list.newer, "new batch", "new batches")}`);
+  $("older").hidden = list.older === 0;
+  patch($("older"), `Show older batches (${list.older.toLocaleString("en")} more)`);
+  $("missed").hidden = list.forgotten === 0;
+  patch($("missed"), `${plural(list.forgotten, "event is", "events are")} not on this page. The broker keeps only the newest, and of the older ones faults and retries.`);
+  patch($("batches"), list.rows.length > 0 ? list.rows.map(row) : el("li", { class: "hint" }, "No batches."));
 }
 
-export function addMissed(n) {
-  missed += n;
-  schedule();
+// isHeld reports whether the rows stay as they are: while one is open, and while too many arrive.
+const isHeld = () => !wantsNewest && list.rows.length > 0 && (isFast || list.rows.some((r) => isOpen(`batch ${r.key}`)));
+
+// listQuery returns the parameters of the overview that choose the rows.
+export function listQuery() {
+  const top = until || (isHeld() ? list.rows[0].number : 0);
+  return { ...($("topic").value && { topic: $("topic").value }), ...($("notable").checked && { notable: true }), ...(top && { until: top }) };
 }
+
+// setList draws a list that was loaded with a query. It reports whether the list has to be loaded again soon.
+export function setList(next, query) {
+  isFast = next.last_event - list.last_event > MAX_NEW && !wantsNewest;
+  const wasReset = next.last_event < list.last_event;
+  const keepsRows = isHeld() && !wasReset;
+  const fresh = new Map(next.rows.map((r) => [r.key, r]));
+  const added = next.rows.filter((r) => r.number > list.rows[0]?.number).length;
+  // A row that is held stays, even if the broker has forgotten its events.
+  list = keepsRows ? { ...next, rows: list.rows.map((r) => fresh.get(r.key) ?? r), newer: next.newer + added, older: Math.max(0, next.older - added) } : next;
+  wantsNewest = false;
+  draw();
+  const awaitsEnd = list.rows.some((r) => r.transaction === "open"); // the end of a transaction is no event
+  return isFast || awaitsEnd || (query.until ?? 0) !== (listQuery().until ?? 0);
+}
+
+// firstTopic returns the topic of the oldest batch, or undefined.
+export const firstTopic = () => list.topics[0];
 
 // clearBatches deletes all batches from the page, after a reset of the broker.
 export function clearBatches() {
-  batches.clear();
-  missed = 0;
-  showNew();
+  [list, until, wantsNewest] = [EMPTY, 0, true];
+  draw();
 }
 
-export function startBatches() {
+// startBatches gets the function that loads the overview with the user's new choice.
+export function startBatches(load) {
+  const show = (top) => {
+    [until, wantsNewest] = [top, true];
+    $("batches").scrollTop = 0;
+    load();
+  };
   onRedraw(draw);
-  onAction("more", showNew);
+  onAction("more", () => show(0));
+  onAction("older", () => show(list.rows.at(-1).number - 1));
+  for (const id of ["topic", "notable"]) $(id).addEventListener("change", () => show(0));
   $("batches").addEventListener("click", ({ target }) => { // before the click opens or closes the batch
     const batch = target.closest("#batches > li > details > summary")?.parentNode;
-    if (batch) toggleChoice(batch.parentNode.dataset.key, !batch.open);
+    const clicked = list.rows.find((r) => r.key === batch?.parentNode.dataset.key);
+    if (clicked?.can_feature) toggleChoice(clicked.key, !batch.open);
   });
-  for (const id of ["topic", "notable"]) $(id).addEventListener("change", showNew);
   draw();
 }

@@ -9,7 +9,6 @@ import { $, onRedraw, parse, patch, redraw, request } from "./dom.js";
  * @property {(health: Health) => Promise<void>} connected loads the state of the server, which may be another one than before
  * @property {() => void} cleared is called when the events so far are no longer valid
  * @property {(e: StoredEvent) => void} event
- * @property {(n: number) => void} missed
  */
 
 const RETRY_INTERVAL = 1000; // ms, while the server does not respond
@@ -70,7 +69,7 @@ function clear() {
 
 /** @param {AbortSignal} signal ends the connection */
 function follow(signal) {
-  const source = new EventSource(`/events?since=${newest?.number ?? 0}`);
+  const source = new EventSource(`/events?since=${newest?.number ?? 0}&limit=1`); // an event only starts a refresh
   signal.addEventListener("abort", () => source.close());
   source.onopen = () => setState("live");
   source.onerror = () => retry(signal); // the browser's own retry would continue with the old server's numbers
@@ -81,7 +80,6 @@ function follow(signal) {
       listener.event(e);
     });
   }
-  source.addEventListener("missed", (m) => listener.missed(parse(m.data).missed));
   source.addEventListener("reset", clear);
 }
 
@@ -123,11 +121,11 @@ async function connect() {
   try {
     const health = await loadHealth();
     watch(signal);
-    await listener.connected(health);
     const canResume = newest !== undefined && await isStored(newest);
     if (signal.aborted) return;
     if (!canResume) clear();
-    follow(signal);
+    await listener.connected(health);
+    if (!signal.aborted) follow(signal);
   } catch {
     retry(signal);
   }

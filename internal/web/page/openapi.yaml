@@ -132,6 +132,30 @@ paths:
                 orders is exactly once: 1000 records in 100 batches, 100 responses lost, 100 retries recognized
         "400": {$ref: "#/components/responses/Bad"}
         "404": {$ref: "#/components/responses/Unknown"}
+  /overview:
+    get:
+      summary: The verdict and the batches, as the page draws them
+      description: The verdict of /verdict and the events of /events at one moment, with what became of each batch. Its sentences are for people, and may change.
+      parameters:
+        - {name: wait, in: query, description: As for /verdict., schema: {type: string}}
+        - {name: final, in: query, description: As for /verdict., schema: {type: boolean, default: false}}
+        - {name: findings, in: query, description: How many findings of each topic are listed., schema: {type: integer, minimum: 0, default: 10}}
+        - {name: topic, in: query, description: List only the batches of this topic., schema: {type: string}}
+        - {name: notable, in: query, description: "List only batches with a fault, a retry, an error or a duplicate.", schema: {type: boolean, default: false}}
+        - {name: until, in: query, description: List only batches with at most this number., schema: {type: integer, minimum: 1}}
+        - {name: feature, in: query, description: "The key of the retry, gap or fenced batch to feature. The default is the newest.", schema: {type: string}}
+      responses:
+        "200":
+          description: The overview.
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Overview"}
+              examples:
+                empty:
+                  value:
+                    {state: pending, headline: {look: plain, text: Nothing was produced yet}, meaning: "", topics: [], passed: "", groups: [], notes: [], limits: [],
+                     list: {rows: [], newer: 0, older: 0, topics: [], last_event: 0, forgotten: 0}, examples: []}
+        "400": {$ref: "#/components/responses/Bad"}
   /events:
     get:
       summary: Events
@@ -1035,6 +1059,100 @@ components:
         code: {type: integer, description: "Kafka's error code, 0 unless a response was returned."}
         error: {type: string, description: "Its name, NONE for 0."}
         base_offset: {type: integer}
+    Overview:
+      type: object
+      required: [state, headline, meaning, topics, passed, groups, notes, limits, list, examples]
+      properties:
+        state: {$ref: "#/components/schemas/State"}
+        headline: {$ref: "#/components/schemas/Statement"}
+        meaning: {type: string, description: Explains the headline. Empty without topics.}
+        topics:
+          type: array
+          description: The worst first.
+          items:
+            type: object
+            properties:
+              verdict: {$ref: "#/components/schemas/TopicVerdict"}
+              look: {$ref: "#/components/schemas/Look"}
+              sign: {type: string}
+              headline: {type: string, description: What follows the topic's name in the text of the verdict.}
+              problems: {type: string, description: How many records have which finding.}
+              passed: {type: boolean, description: "It has committed records, and neither a finding nor a doubt."}
+              pictures: {type: array, description: One for each finding., items: {oneOf: [{$ref: "#/components/schemas/Picture"}, {type: "null"}]}}
+        passed: {type: string, description: The heading of the topics that have passed.}
+        groups: {type: array, items: {$ref: "#/components/schemas/GroupVerdict"}}
+        notes: {type: array, items: {type: string}}
+        limits: {$ref: "#/components/schemas/Limits"}
+        list:
+          type: object
+          properties:
+            rows: {type: array, description: "At most 200, the newest first.", items: {$ref: "#/components/schemas/Batch"}}
+            newer: {type: integer, description: Matching batches after until.}
+            older: {type: integer, description: Matching batches before the last row.}
+            topics: {type: array, description: The topics of all stored events., items: {type: string}}
+            last_event: {type: integer}
+            forgotten: {type: integer, description: Events that are no longer stored.}
+        featured: {type: object, properties: {key: {type: string}, title: {type: string}, picture: {$ref: "#/components/schemas/Picture"}}}
+        examples: {type: array, items: {type: object, properties: {title: {type: string}, picture: {$ref: "#/components/schemas/Picture"}}}}
+    Look: {type: string, enum: [bad, waiting, warn, plain, good, retry]}
+    Statement: {type: object, required: [look, text], properties: {look: {$ref: "#/components/schemas/Look"}, text: {type: string}}}
+    Batch:
+      type: object
+      description: A batch with all attempts to write it, or another request that a fault rule applied to.
+      required: [key, number, time, name, attempts]
+      properties:
+        key: {type: string}
+        number: {type: integer, description: Of its first event.}
+        time: {type: string, format: date-time}
+        name: {type: string, description: "The partition, or the API."}
+        records: {type: string}
+        attempts: {type: array, items: {type: object, properties: {result: {$ref: "#/components/schemas/Statement"}, response: {type: string}}}}
+        more_attempts: {type: integer}
+        transaction: {type: string, description: Missing unless the batch is stored in a transaction., enum: [open, committed, aborted]}
+        remark: {$ref: "#/components/schemas/Statement", description: "The worst finding about its records, or else pending or doubt. Missing if there is none."}
+        can_feature: {type: boolean}
+        picture: {$ref: "#/components/schemas/Picture"}
+        rules: {type: array, description: Of another request., items: {type: string}}
+    Picture:
+      type: object
+      description: The attempts to write a batch or a record, and what became of it.
+      required: [clients, partition, attempts, copies, conclusion]
+      properties:
+        caption: {type: string}
+        clients: {type: string}
+        partition: {type: string}
+        attempts:
+          type: array
+          items:
+            type: object
+            properties:
+              omitted: {type: integer, description: Attempts before it that are left out.}
+              later_ms: {type: integer}
+              why: {type: string}
+              action: {type: string}
+              numbers: {type: string}
+              arrived: {type: boolean}
+              way: {type: string}
+              result: {$ref: "#/components/schemas/Statement"}
+              handling: {type: string}
+              broker: {type: string}
+              window:
+                type: object
+                description: The batches that the broker remembers of the producer afterwards.
+                properties:
+                  producer_id: {type: integer}
+                  batches: {type: array, items: {type: object, properties: {first_sequence: {type: integer}, last_sequence: {type: integer}}}}
+                  marked: {type: integer, description: The first sequence of this attempt.}
+                  has_earlier: {type: boolean}
+              response: {type: object, properties: {kind: {type: string, enum: [success, error, lost, none]}, text: {type: string}}}
+              rules: {type: array, items: {type: string}}
+        copies:
+          type: array
+          description: Where the log has the records.
+          items:
+            type: object
+            properties: {topic: {type: string}, partition: {type: integer}, offset: {type: integer}, records: {type: integer}, text: {type: string}, event: {type: integer}}
+        conclusion: {$ref: "#/components/schemas/Statement"}
     Verdict:
       type: object
       required: [seed, state, topics, result, ok, unfired, text]

@@ -1,5 +1,5 @@
 // One partition: its brokers, the records of its batches, and what it remembers of its producers.
-import { copiesOf, partitionOf } from "./batch.js";
+import { partitionOf } from "./batch.js";
 import { $, button, details, el, patch, redraw, request } from "./dom.js";
 import { boxes } from "./batch_picture.js";
 import { recordTable } from "./record_table.js";
@@ -16,9 +16,9 @@ const current = (c = chosen()) => partitions.find((p) => p.topic === c?.topic &&
 const loaded = new Map(); // the page with the records of each batch, by its key; null while it is being loaded
 
 // recordsOf shows the records of a batch, once for each time that it is stored.
-export const recordsOf = (events) => copiesOf(events).map((e, i) => {
-  const name = `${partitionOf(e)} ${e.result.base_offset}`;
-  const key = `${name} ${e.number}`; // a topic that is created again has the same offsets
+export const recordsOf = (copies) => copies.map((e, i) => {
+  const name = `${partitionOf(e)} ${e.offset}`;
+  const key = `${name} ${e.event}`; // a topic that is created again has the same offsets
   return details(`records ${key}`, {}, i === 0 ? "Records" : "The same records, stored again", () => {
     if (!loaded.has(key)) {
       loaded.set(key, null);
@@ -37,18 +37,17 @@ export const recordsOf = (events) => copiesOf(events).map((e, i) => {
 const hint = (text) => el("p", { class: "hint" }, text);
 
 async function load(key, e) {
-  const offset = e.result.base_offset;
-  const query = new URLSearchParams({ partition: e.partition, offset, before: offset + e.records, limit: MAX_OF_BATCH, event: e.number ?? 0 });
+  const query = new URLSearchParams({ partition: e.partition, offset: e.offset, before: e.offset + e.records, limit: MAX_OF_BATCH, event: e.event });
   const page = await request("GET", `${topicPath(e.topic)}/records?${query}`).catch((error) => error);
   if (!loaded.has(key)) return; // the broker was reset meanwhile
-  loaded.set(key, { ...page, event: e });
+  loaded.set(key, { ...page, copy: e });
   redraw();
 }
 
 // refreshBatchRecords loads the records again whose state can still change.
 function refreshBatchRecords() {
   const mayChange = (r) => r.transaction === "open" || r.held_back;
-  return Promise.all([...loaded].filter(([, page]) => page?.records?.some(mayChange)).map(([key, page]) => load(key, page.event)));
+  return Promise.all([...loaded].filter(([, page]) => page?.records?.some(mayChange)).map(([key, page]) => load(key, page.copy)));
 }
 
 export const forgetRecords = () => loaded.clear();

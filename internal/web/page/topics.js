@@ -1,5 +1,5 @@
 // The list of all topics, and the choice of the topic and the partition whose records are shown.
-import { batches } from "./batch.js";
+import { firstTopic } from "./batch_list.js";
 import { $, button, el, number, onAction, patch, plural, request } from "./dom.js";
 
 /** @typedef {{topic: string, partitions: number, records: number}} Topic */
@@ -70,8 +70,7 @@ export async function refreshTopics() {
   const all = await request("GET", "/topics") || [];
   topics = all.toSorted((a, b) => Number(isInternal(a)) - Number(isInternal(b)) || a.topic.localeCompare(b.topic, "en"));
   if (!fixed || !chosen()) {
-    const [first] = batches.values().next().value || [];
-    const produced = topics.find((t) => t.topic === first?.topic);
+    const produced = topics.find((t) => t.topic === firstTopic());
     const t = produced || topics.find((t) => t.records > 0 && !isInternal(t)) || topics[0];
     fixed = produced !== undefined;
     if (t && t.topic !== name) choose(t.topic, ALL);
