@@ -68,10 +68,14 @@ func (f *fate) conclusion(b batch) Statement {
 	look := f.lookOf(f.marks[0].Remark)
 	sentences := []string{signs[look]}
 	for _, m := range f.marks {
+		if m.Doubt != "" && f.marks[0].Finding != "" {
+			continue // a finding says more
+		}
 		sentences = append(sentences, f.sentence(m, b))
 	}
-	if _, ok := f.duplicate(); ok && len(copiesOf(b)) > 1 {
-		sentences = append(sentences, whyNotRecognized(b[0]))
+	copies := copiesOf(b)
+	if _, ok := f.duplicate(); ok && len(copies) > 1 {
+		sentences = append(sentences, whyNotRecognized(copies[len(copies)-1]))
 	}
 	return Statement{look, strings.TrimSpace(strings.Join(append(sentences, rejection), " "))}
 }

@@ -109,10 +109,7 @@ func draw(b batch, f fate, acceptedOf func(*journal.Event) []*journal.Event) *Pi
 		p.Attempts = append(p.Attempts, a)
 	}
 	for _, e := range copiesOf(b) {
-		where := offsetsOf(e)
-		if e.Partition != b[0].Partition {
-			where += " of " + partitionOf(e)
-		}
+		where := offsetsOf(e) + " of " + partitionOf(e)
 		p.Copies = append(p.Copies, Copy{Topic: e.Topic, Partition: e.Partition, Offset: e.Result.BaseOffset, Records: e.Records, Text: where, Event: e.Number})
 	}
 	return p

@@ -37,6 +37,6 @@ export const picture = (p) => [
     p.attempts.length > 0 && el("div", { class: "ends", "aria-hidden": "true" },
       el("b", {}, "Producer ", el("small", {}, p.clients)), el("b", {}, "Broker ", el("small", {}, `partition ${p.partition}`))),
     el("ol", {}, p.attempts.map(attempt)),
-    p.copies.length > 0 && el("ol", { class: `log ${p.conclusion.look}` }, el("li", {}, `Now in ${p.partition}:`), p.copies.map((c) => el("li", {}, c.text))),
+    p.copies.length > 0 && el("ol", { class: `log ${p.conclusion.look}` }, el("li", {}, "Now in the log:"), p.copies.map((c) => el("li", {}, c.text))),
     el("p", { class: `conclusion ${p.conclusion.look}` }, p.conclusion.text)),
 ];
