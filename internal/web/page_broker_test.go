@@ -106,7 +106,7 @@ func (p *page) enter(id, value string) {
 }
 
 func (p *page) search(text string) {
-	p.enter("contains", text)
+	p.enter("wanted", text)
 	p.click("#read button")
 }
 

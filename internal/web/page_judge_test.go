@@ -186,6 +186,8 @@ func testSeededHistory(p *page, seed uint64) {
 	if isOpen {
 		p.click("#final:not([hidden])")
 		p.agreesWithVerdict("?final=true")
+		p.click("#is-final:not([hidden]) button")
+		p.agreesWithVerdict("")
 	}
 }
 

@@ -356,7 +356,7 @@ func testReadAndWrite(t *testing.T, b *browser) {
 	b.await(offsets("#records") + `.startsWith("49 48") && document.querySelectorAll("#records tbody tr").length === 20`)
 	run[any](b, `document.querySelector("#records [data-do=read-before]").click()`) // earlier
 	b.await(offsets("#records") + `.startsWith("29 28")`)
-	run[any](b, `document.getElementById("contains").value = "o-4"; document.querySelector("#read button").click()`)
+	run[any](b, `document.getElementById("wanted").value = "o-4"; document.querySelector("#read button").click()`)
 	b.await(offsets("#records") + ` === "4 40 41 42 43 44 45 46 47 48 49"`)
 	run[any](b, `document.getElementById("from").value = "47"; document.querySelector("#read button").click()`)
 	b.await(offsets("#records") + ` === "47 48 49"`)

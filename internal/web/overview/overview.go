@@ -161,9 +161,14 @@ func headlineOf(r *verdict.Report, topics []Topic) Statement {
 		doubts += len(topics[i].Verdict.Doubts)
 	}
 	subject := fmt.Sprintf("%d of %d topics", alike, len(topics))
-	if len(topics) == 1 {
+	switch {
+	case len(topics) == 1 && worst.Verdict.Deleted:
+		subject = worst.Verdict.Name + " (deleted)"
+	case len(topics) == 1:
 		subject = worst.Verdict.Name
-	} else if alike == len(topics) {
+	case alike == len(topics) && alike == 2:
+		subject = "Both topics"
+	case alike == len(topics):
 		subject = fmt.Sprintf("All %d topics", alike)
 	}
 	sentence := worst.Sign + " " + subject + " " + conjugate(worst.claim, alike)

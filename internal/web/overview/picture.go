@@ -134,8 +134,12 @@ func windowAfter(e *journal.Event, accepted []*journal.Event) *Window {
 			known = append(known, other)
 		}
 	}
+	isSame := func(o *journal.Event) bool { return o.Result.BaseOffset == e.Result.BaseOffset }
+	if e.Result.Outcome == journal.Duplicate && !slices.ContainsFunc(known, isSame) { // its first delivery came before a restart or a reset
+		known = append(known, e)
+	}
 	slices.SortFunc(known, func(a, b *journal.Event) int { return cmp.Compare(a.Result.BaseOffset, b.Result.BaseOffset) })
-	if at := slices.IndexFunc(known, func(o *journal.Event) bool { return o.Result.BaseOffset == e.Result.BaseOffset }); at >= 0 {
+	if at := slices.IndexFunc(known, isSame); at >= 0 {
 		later := producer.Window - 1 // the broker still knew the batch, so no more came after it
 		if isAccepted(e) {
 			later = 0

@@ -113,7 +113,7 @@ export const refreshRecords = () => (view.limit ? undefined : read());
 
 // search shows what the form asks for.
 function search() {
-  const [from, contains] = [input("from").value, input("contains").value];
+  const [from, contains] = [input("from").value, input("wanted").value];
   return show(from === "" && contains === "" ? NEWEST : { offset: Number(from), contains, limit: PAGE });
 }
 
@@ -126,7 +126,7 @@ export function showChosen() {
 }
 
 function showNewest() {
-  input("from").value = input("contains").value = "";
+  input("from").value = input("wanted").value = "";
   return search();
 }
 
@@ -146,7 +146,8 @@ async function write() {
 export function startRecords() {
   onRedraw(draw);
   $("format")?.addEventListener("change", redraw);
-  for (const id of ["committed", "decode"]) $(id)?.addEventListener("change", read);
+  $("committed")?.addEventListener("change", search); // the pages have other records then
+  $("decode")?.addEventListener("change", read);
   $("read")?.addEventListener("submit", (event) => { event.preventDefault(); search(); });
   onSubmit("write", write);
   onAction("read-from", (/** @type {{offset: string}} */ { offset }) => show({ offset: Number(offset), contains: "" }));

@@ -20,6 +20,7 @@ const COUNTS = [
 const counts = (of) => COUNTS.filter(([key]) => of[key] > 0).map(([key, one, many]) => plural(of[key], one, many)).join(", ");
 
 let overview;
+let finalAt = 0; // when the user got the final verdict: Infinity until it has arrived, and 0 after the next event
 const all = new Set(); // topics of which all findings are shown
 
 const firstSteps = () => el("ol", { class: "steps" },
@@ -86,6 +87,7 @@ function draw() {
   $("passed").hidden = open === 0 || open === topics.length;
   $("passed").textContent = overview.passed;
   $("final").hidden = !topics.some((t) => t.verdict.pending > 0);
+  $("is-final").hidden = finalAt === 0;
   document.title = topics.length > 0 ? `${headline.text} – Fencepost` : "Fencepost";
 }
 
@@ -93,9 +95,6 @@ export function setVerdict(next) {
   overview = next;
   draw();
 }
-
-// finalAt is when the user got the final verdict: Infinity until it has arrived, and 0 after the next event.
-let finalAt = 0;
 
 export function forgetFinal() { finalAt = 0; }
 
@@ -111,8 +110,10 @@ export const verdictQuery = () => ({ ...(finalAt > 0 ? { final: true } : { wait:
 export function startVerdict(load) {
   onRedraw(draw);
   onAction("all-findings", ({ topic }) => { all.add(topic); load(); });
+  onAction("not-final", () => { forgetFinal(); load(); });
   onAction("final", async () => {
     finalAt = Infinity;
+    draw();
     await load();
     if (finalAt > 0) finalAt = Date.now();
   });
