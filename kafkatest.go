@@ -193,9 +193,6 @@ func Partitions(n int) Option { return kafkatest.Partitions(n) }
 // SASL is [kafkatest.SASL].
 func SASL(user, password string) Option { return kafkatest.SASL(user, password) }
 
-// SASLLifetime is [kafkatest.SASLLifetime].
-func SASLLifetime(d time.Duration) Option { return kafkatest.SASLLifetime(d) }
-
 // Seed is [kafkatest.Seed].
 func Seed(seed uint64) Option { return kafkatest.Seed(seed) }
 

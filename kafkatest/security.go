@@ -4,7 +4,6 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
-	"time"
 
 	"github.com/fencepostmq/fencepost/internal/server"
 )
@@ -57,24 +56,11 @@ func SASL(user, password string) Option {
 	}
 }
 
-// SASLLifetime sets how long a client stays authenticated. Then the next request closes the connection,
-// unless the client has authenticated again. By default there is no limit.
-func SASLLifetime(d time.Duration) Option {
-	return func(c *server.Config) error {
-		if d <= 0 {
-			return fmt.Errorf("invalid SASL lifetime %s: want more than 0", d)
-		}
-		c.Users.Lifetime = d
-		return nil
-	}
-}
-
 // SetUser changes the password of a user, or adds a user; see the option SASL. Clients that are connected
-// stay authenticated, see SASLLifetime.
+// stay authenticated, unless the broker config connections.max.reauth.ms limits that.
 func (b *Broker) SetUser(name, password string) { b.server.Config.Users.Set(name, password) }
 
-// RemoveUser makes the credentials of a user invalid. Clients that are connected stay authenticated, see
-// SASLLifetime.
+// RemoveUser makes the credentials of a user invalid. Clients that are connected stay authenticated, as with SetUser.
 func (b *Broker) RemoveUser(name string) error {
 	if !b.server.Config.Users.Remove(name) {
 		return fmt.Errorf("there is no user %q", name)

@@ -66,7 +66,7 @@ var flagUses = map[string]string{
 
 	// These configure the broker, which every kind has.
 	"topic": "++++++", "broker-config": "++++++", "group-config": "++++++", "brokers": "++++++", "upstream": "++++++", "upstream-config": "++++++", "unknown-producer": "++++++",
-	"kafka-version": "++++++", "partitioner": "++++++", "seed": "++++++", "tls": "++++++", "tls-client-ca": "++++++", "sasl": "++++++", "sasl-lifetime": "++++++",
+	"kafka-version": "++++++", "partitioner": "++++++", "seed": "++++++", "tls": "++++++", "tls-client-ca": "++++++", "sasl": "++++++",
 	"registry": "++++++", "schema": "++++++", "key-schema": "++++++",
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/binary"
 	"errors"
+	"fmt"
 	"io"
 	"net"
 	"strings"
@@ -39,7 +40,8 @@ const lifetime = 10 * time.Second // shorter than the time after which the clien
 // inSession runs a test with a broker whose sessions have a lifetime.
 func inSession(t *testing.T, test func(t *testing.T, b *fencepost.Broker)) {
 	synctest.Test(t, func(t *testing.T) {
-		b, err := fencepost.Run(fencepost.InMemory(), fencepost.Topic("orders", 1), fencepost.SASL("app", "secret"), fencepost.SASLLifetime(lifetime))
+		b, err := fencepost.Run(fencepost.InMemory(), fencepost.Topic("orders", 1), fencepost.SASL("app", "secret"),
+			fencepost.BrokerConfig(fmt.Sprintf("connections.max.reauth.ms=%d", lifetime.Milliseconds())))
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/fencepostmq/fencepost"
 )
@@ -85,7 +84,7 @@ func TestReauthentication(t *testing.T) {
 	c.require(t)
 	const handshakes = "delay 1ms before sasl_handshake times=all"
 	b := fencepost.RunT(t, fencepost.Topic("orders", 1), fencepost.TLS(), fencepost.SASL("app", "secret"),
-		fencepost.SASLLifetime(5*time.Second), fencepost.Fault(handshakes))
+		fencepost.BrokerConfig("connections.max.reauth.ms=5000"), fencepost.Fault(handshakes))
 	p := c.secured(b).start(t, b.Addr(), "consume", "orders", "readers")
 
 	ctx, cancel := context.WithTimeout(t.Context(), clientTimeout)
