@@ -19,7 +19,11 @@ const (
 	flagColumn       = 27 // where the text of a flag begins; after a longer name it begins in the next line
 	commandColumn    = 18 // the same for a command
 
-	groupAnnotation = "group"
+	groupAnnotation     = "group"
+	elsewhereAnnotation = "elsewhere" // the heading under which the help only names a flag
+
+	repeatable = "; repeatable" // ends the usage of a flag; the help has a star in its place
+	starLegend = "* may be given more than once"
 )
 
 // setGroup puts flags into a section of the help text, in place of any earlier one.
@@ -29,6 +33,19 @@ func setGroup(flags *pflag.FlagSet, group flagtable.Group, names ...string) {
 			panic(err) // a name in this package is misspelt
 		}
 	}
+}
+
+// describeElsewhere lets the help only name the flags of some groups. The heading names the help that describes them.
+func describeElsewhere(flags *pflag.FlagSet, heading string, groups ...flagtable.Group) {
+	flags.VisitAll(func(f *pflag.Flag) {
+		if slices.ContainsFunc(groups, func(g flagtable.Group) bool { return isInGroup(f, g) }) {
+			f.Annotations[elsewhereAnnotation] = []string{heading}
+		}
+	})
+}
+
+func isInGroup(f *pflag.Flag, g flagtable.Group) bool {
+	return slices.Contains(f.Annotations[groupAnnotation], string(g))
 }
 
 // A flagSection is a heading of the help text, and the flags below it.
@@ -42,7 +59,7 @@ type flagSection struct {
 func flagSections(flags *pflag.FlagSet) (sections []flagSection) {
 	rest := visibleFlags(flags)
 	for _, g := range flagtable.Groups {
-		isMember := func(f *pflag.Flag) bool { return slices.Contains(f.Annotations[groupAnnotation], string(g.Group)) }
+		isMember := func(f *pflag.Flag) bool { return isInGroup(f, g.Group) }
 		members := slices.DeleteFunc(slices.Clone(rest), func(f *pflag.Flag) bool { return !isMember(f) })
 		rest = slices.DeleteFunc(rest, isMember)
 		if len(members) > 0 {
@@ -69,14 +86,19 @@ func visibleFlags(flags *pflag.FlagSet) (visible []*pflag.Flag) {
 }
 
 // describeFlag returns the name of a flag with its argument, and its text with its default.
+// A usage may begin with the argument, as in "`FILE`: read this file", which the text then does not repeat.
 func describeFlag(f *pflag.Flag) (name, usage string) {
 	argument, usage := pflag.UnquoteUsage(f)
+	usage, isRepeatable := strings.CutSuffix(strings.TrimPrefix(usage, argument+": "), repeatable)
 	name = strings.TrimSpace("--" + f.Name + " " + argument)
 	if f.Shorthand != "" {
 		name = "-" + f.Shorthand + ", " + name
 	}
 	if !slices.Contains([]string{"", "0", "0s", "false", "[]"}, f.DefValue) {
 		usage += " (default: " + strings.Trim(f.DefValue, "[]") + ")"
+	}
+	if isRepeatable {
+		usage += repeatable
 	}
 	return name, usage
 }
@@ -108,9 +130,7 @@ func helpText(cmd *cobra.Command, width int) string {
 			h.row(sub.Name(), sub.Short, commandColumn)
 		}
 	}
-	for _, section := range flagSections(cmd.Flags()) {
-		h.section(section)
-	}
+	h.flags(flagSections(cmd.Flags()))
 	if strings.Count(h.String(), "\n") > screenRows {
 		h.WriteString("\n" + cmd.CommandPath() + " -h is shorter.\n")
 	}
@@ -120,7 +140,33 @@ func helpText(cmd *cobra.Command, width int) string {
 // A helpWriter breaks lines at a width.
 type helpWriter struct {
 	strings.Builder
-	width int
+	width   int
+	hasStar bool // a flag is marked as repeatable
+}
+
+// flags writes the sections that a command describes, and then the names of its other flags.
+func (h *helpWriter) flags(sections []flagSection) {
+	var heading string
+	var names []string
+	for _, s := range sections {
+		elsewhere := s.flags[0].Annotations[elsewhereAnnotation]
+		if elsewhere == nil {
+			h.section(s)
+			continue
+		}
+		heading = elsewhere[0]
+		for _, f := range s.flags {
+			names = append(names, "--"+f.Name)
+		}
+	}
+	if names != nil {
+		h.WriteString("\n")
+		h.wrap("", heading+":")
+		h.wrap("  ", strings.Join(names, ", "))
+	}
+	if h.hasStar {
+		h.WriteString("\n" + starLegend + "\n")
+	}
 }
 
 func (h *helpWriter) section(s flagSection) {
@@ -132,6 +178,9 @@ func (h *helpWriter) section(s flagSection) {
 	h.wrap("", heading+":")
 	for _, f := range s.flags {
 		name, usage := describeFlag(f)
+		if once, ok := strings.CutSuffix(usage, repeatable); ok {
+			usage, h.hasStar = once+" *", true
+		}
 		h.row(name, usage, flagColumn)
 	}
 }

@@ -74,7 +74,7 @@ func printShortHelp(cmd *cobra.Command, _ []string) {
 func (h *helpWriter) firstFlags(cmd *cobra.Command) {
 	const closingRows = 3
 	first, whole := flagSections(cmd.Flags())[0], helpWriter{width: h.width}
-	whole.section(first)
+	whole.flags([]flagSection{first})
 	if strings.Count(h.String()+whole.String(), "\n")+closingRows <= screenRows {
 		h.WriteString(whole.String())
 		return

@@ -8,6 +8,9 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/fencepostmq/fencepost/internal/lists"
 )
 
 func TestHelpGroups(t *testing.T) {
@@ -42,10 +45,52 @@ func TestHelpOfEachCommand(t *testing.T) {
 				t.Errorf("%s has a line of %d characters: %s", cmd.CommandPath(), len(line), line)
 			}
 		}
+		rows, names, _ := splitHelp(help)
 		for _, f := range append(visibleFlags(cmd.LocalFlags()), visibleFlags(cmd.InheritedFlags())...) {
-			rows := regexp.MustCompile(`(?m)^  (-\w, )?--`+f.Name+`\s`).FindAllString(help, -1)
-			if len(rows) != 1 {
-				t.Errorf("%s has --%s %d times", cmd.CommandPath(), f.Name, len(rows))
+			if n := countRows(rows, f.Name) + len(lists.Filter(names, func(name string) bool { return name == f.Name })); n != 1 {
+				t.Errorf("%s has --%s %d times", cmd.CommandPath(), f.Name, n)
+			}
+		}
+	})
+}
+
+// nameList matches the flags that a help only names, and the command whose help describes them.
+var nameList = regexp.MustCompile(`\(see fencepost (.*--help)\):\n((?:  .*\n)+)`)
+
+// splitHelp returns a help without the flags that it only names, those flags, and the arguments of the help that describes them.
+func splitHelp(help string) (rows string, names, other []string) {
+	m := nameList.FindStringSubmatch(help)
+	if m == nil {
+		return help, nil, nil
+	}
+	return strings.Replace(help, m[0], "", 1), strings.Fields(strings.NewReplacer("--", "", ",", "").Replace(m[2])), strings.Fields(m[1])
+}
+
+func countRows(help, flag string) int {
+	return len(regexp.MustCompile(`(?m)^  (-\w, )?--`+flag+`\s`).FindAllString(help, -1))
+}
+
+// TestHelpPointsToDescription follows the pointer from each of the two long helps to the other.
+func TestHelpPointsToDescription(t *testing.T) {
+	for _, args := range [][]string{{"--help"}, {"sweep", "--help"}} {
+		_, names, other := splitHelp(outputOf(t, args...))
+		if len(names) == 0 {
+			t.Fatalf("%q describes all its flags itself", args)
+		}
+		rows, _, _ := splitHelp(outputOf(t, other...))
+		for _, name := range names {
+			if countRows(rows, name) != 1 {
+				t.Errorf("%q points to %q, which does not describe --%s", args, other, name)
+			}
+		}
+	}
+}
+
+func TestHelpMarksRepeatableFlags(t *testing.T) {
+	visitVisible(newRoot(), func(cmd *cobra.Command) {
+		for _, f := range visibleFlags(cmd.LocalFlags()) {
+			if _, isList := f.Value.(pflag.SliceValue); isList && !strings.HasSuffix(f.Usage, repeatable) {
+				t.Errorf("the usage of %s --%s must end with %q", cmd.CommandPath(), f.Name, repeatable)
 			}
 		}
 	})
@@ -60,6 +105,7 @@ func TestHelpWidth(t *testing.T) {
 	}
 	cmd.Flags().Int("a-flag-with-a-long-name", 3, "count to `N`")
 	cmd.Flags().StringP("short", "s", "", "read `FILE`, and wrap this text at the width")
+	cmd.Flags().StringArray("tag", []string{"a"}, "`NAME`: tag it; repeatable")
 	const narrow = `The first line of this paragraph is short. See
 fencepost docs faults.
 
@@ -79,6 +125,9 @@ Flags:
                            count to N (default: 3)
   -s, --short FILE         read FILE, and wrap
                            this text at the width
+  --tag NAME               tag it (default: a) *
+
+* may be given more than once
 `
 	for _, width := range []int{1, minHelpWidth} {
 		if diff := cmp.Diff(narrow, helpText(cmd, width)); diff != "" {

@@ -29,17 +29,12 @@ func newInit() *cobra.Command {
 		Short: "Write fencepost.yaml for a first sweep of a consumer",
 		Long: `Write fencepost.yaml for a first sweep of a consumer.
 
-It finds brokers, databases and ports in the command, the environment, .env, the
-compose file, and Spring's application.properties or application.yml. Then it starts
-the program, without input and on copies of its databases, to learn its topics and
-addresses. The last line says whether a start with the new file has worked.
-
-The program reaches only those copies, the run's broker, and the servers that you
-allow with --may-connect. See fencepost docs real-data.
+It reads the project's settings. Then it starts the program on copies of its
+databases, to learn its topics and addresses. See fencepost docs real-data.
 
 Exit codes:
   0  the file is written
-  2  it exists already, a file with settings cannot be read, or the program cannot be confined`,
+  2  it exists already, or cannot be made; the error says why`,
 		Example: `  fencepost init -- ./billing
   fencepost init --env-file .env.test -- python billing.py`,
 		Args: func(cmd *cobra.Command, args []string) error {
@@ -67,9 +62,9 @@ Exit codes:
 			return writeScenario(ctx, &initOutput{Writer: cmd.OutOrStdout()}, o)
 		},
 	}
-	cmd.Flags().StringVar(&o.EnvFile, "env-file", "", "give the program the variables of `FILE`, which win over those of .env")
-	cmd.Flags().StringArrayVar(&o.ComposeFiles, "compose-file", nil, "read the compose `FILE`, in place of the one that Compose finds; repeatable")
-	cmd.Flags().StringVar(&o.ComposeService, "compose-service", "", "give the program the variables of the service `NAME` in the compose file")
+	cmd.Flags().StringVar(&o.EnvFile, "env-file", "", "`FILE`: variables that win over those of .env")
+	cmd.Flags().StringArrayVar(&o.ComposeFiles, "compose-file", nil, "`FILE`: read this compose file, not the default one; repeatable")
+	cmd.Flags().StringVar(&o.ComposeService, "compose-service", "", "`NAME`: use the variables of this compose service")
 	cmd.Flags().BoolVar(&o.Confines, "confine", true, flagtable.ConfineUsage)
 	cmd.Flags().StringArrayVar(&o.MayConnect, "may-connect", nil, flagtable.MayConnectUsage)
 	return cmd

@@ -16,13 +16,11 @@ func newRecords() *cobra.Command {
 	var saving saveFlags
 	cmd := &cobra.Command{
 		Use:   "records TOPIC [--save FILE -- PRODUCER ARG...]",
-		Short: "Print the records of a topic, or save those that a producer sends",
+		Short: "Print the records of a topic, or save those of a producer",
 		Long: `Print the records of a topic of a running broker.
 
-With --save it starts its own broker, runs a producer, and saves the committed
-records of the topic as a file for --input, with their keys and headers. It ends
-when the producer exits, after --max records, or at Ctrl-C. It never overwrites a
-file. See fencepost docs records#records-from-your-producer`,
+With --save, run a producer, and save its records as a file for --input. See
+fencepost docs records#records-from-your-producer`,
 		Args:    saving.checkArgs,
 		Example: "  fencepost records orders --output json | jq -r .value\n  " + saveExample,
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -36,10 +36,10 @@ type saveFlags struct {
 
 func (f *saveFlags) register(cmd *cobra.Command) {
 	flags := cmd.Flags()
-	flags.StringVar(&f.file, "save", "", "run the producer after --, and save its records in the new `FILE`, for --input")
-	flags.IntVar(&f.max, "max", 50, "stop the producer when it has sent `N` records, and save only those")
-	flags.StringVar(&f.listen, "listen", "", "start the broker at `HOST:PORT`, for a producer with that address in its code")
-	flags.StringArrayVar(&f.env, "env", nil, "give the producer `NAME=VALUE`, such as 'BROKERS={brokers}'; repeatable")
+	flags.StringVar(&f.file, "save", "", "`FILE`: save the producer's records in this new file")
+	flags.IntVar(&f.max, "max", 50, "`N`: stop the producer after N records")
+	flags.StringVar(&f.listen, "listen", "", "`HOST:PORT`: start the broker at a fixed address")
+	flags.StringArrayVar(&f.env, "env", nil, "`NAME=VALUE`: set a variable, such as 'BROKERS={brokers}'; repeatable")
 	flags.BoolVar(&f.confines, "confine", true, flagtable.ConfineUsage)
 	flags.StringArrayVar(&f.mayConnect, "may-connect", nil, flagtable.MayConnectUsage)
 }

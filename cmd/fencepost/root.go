@@ -27,10 +27,10 @@ func newRoot() *cobra.Command {
 ends, or at Ctrl-C, a report says whether every record was written exactly once.
 
 Exit codes:
-  0  PASSED: every record was written exactly once, or as --expect says, and every fault rule fired
-  1  FAILED: the run has proved damage, a rule never fired, or the program neither wrote nor read a record
+  0  PASSED
+  1  FAILED: the run has proved damage, had no records, or a rule never fired
   2  invalid flags, or an address or a file that cannot be used
-  3  UNDECIDED: something may have gone wrong; the report says what would decide it
+  3  UNDECIDED: the report says what would decide it
 If the program fails and the report does not, the exit code is the program's.`,
 		Example: `  fencepost --topic orders:3
   fencepost --fault 'disconnect after produce attempt=1 times=all' \

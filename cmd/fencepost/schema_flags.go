@@ -14,7 +14,7 @@ type schemaFlags struct {
 }
 
 func (f *schemaFlags) register(flags *pflag.FlagSet) {
-	flags.BoolVar(&f.registry, "registry", false, "serve a schema registry, whose URL the program gets in SCHEMA_REGISTRY_URL; see fencepost docs schemas")
+	flags.BoolVar(&f.registry, "registry", false, "serve a schema registry at SCHEMA_REGISTRY_URL")
 	flags.StringArrayVar(&f.Values, "schema", nil, schema.ValuesUsage)
 	flags.StringArrayVar(&f.Keys, "key-schema", nil, schema.KeysUsage)
 }

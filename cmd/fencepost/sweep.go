@@ -39,31 +39,22 @@ func newSweep() *cobra.Command {
 	var f sweepFlags
 	cmd := &cobra.Command{
 		Use:   "sweep [flags] -- PROGRAM ARG...",
-		Short: "Run a program once for each kind of fault, and name what it loses or repeats",
-		Long: `Run a program once for each kind of fault, and name what it loses or repeats.
+		Short: "Run a program once for each kind of fault",
+		Long: `Run a program without faults, and then once for each cell: one fault at one
+moment. The report names what the program loses or repeats.
 
-The sweep first runs the program without faults. Then it runs it again for each
-cell, which is one fault at one moment, and compares the topics and tables. The
-input is records (--input) or HTTP requests (--requests). A program that ends by
-itself needs neither.
-
-Each run has its own broker, at KAFKA_BOOTSTRAP_SERVERS. With any flag that
-describes the program, {brokers}, a free {port:NAME}, a new directory {dir} and a
-unique name {run} are replaced in all commands.
-
-Without a program it reads fencepost.yaml, which fencepost init writes. Start
-with fencepost docs quickstart.
+Each run has its own broker, at KAFKA_BOOTSTRAP_SERVERS. Without a program, the
+sweep reads fencepost.yaml. Start with fencepost docs quickstart.
 
 Exit codes:
   0  PASSED
-  1  FAILED: a cell breaks or could not run, --forbid matches, or the sweep was interrupted
-  2  invalid flags; or the program cannot be confined, fails without faults, survives a kill as in a container, is seen to write to your original database, or is refused that database or another broker
-  3  UNDECIDED: something went wrong without proof of a bug, or nothing was tried; answer with --allow or --forbid`,
+  1  FAILED: a cell breaks or could not run, --forbid matches, or Ctrl-C
+  2  invalid flags, or the program cannot be tested; the error says why
+  3  UNDECIDED: the report says what would decide it`,
 		Example: `  fencepost sweep --input orders=orders.jsonl \
     --dependency DATABASE_URL=postgres://localhost/billing -- ./billing
   fencepost sweep --requests orders.http \
     --process api='PORT={port:web} ./api' --process worker=./worker
-  fencepost sweep --scenario billing.yaml --list
   fencepost sweep --report sweep.xml -- ./my-producer`,
 		Args: func(cmd *cobra.Command, args []string) error {
 			if cmd.ArgsLenAtDash() > 0 {
@@ -116,17 +107,19 @@ func (f *sweepFlags) register(cmd *cobra.Command) {
 			declare(flags, flag)
 		}
 	}
-	flags.StringVar(&f.shard, "shard", "", "run only part `I/N` of the cells, such as 2/8")
-	flags.DurationVar(&f.program.Delay, "delay", fencepost.DefaultSweepDelay, "how long a cell with the fault delay holds a request; it causes a retry only if it is longer than the client's request timeout")
-	flags.StringVar(&f.output, "output", outputText, "print `text|json|junit|html`")
-	flags.StringArrayVar(&f.reports, "report", nil, "also write the report to `FILE`: .json, .xml (JUnit), .html or text; repeatable")
+	flags.StringVar(&f.shard, "shard", "", "`I/N`: run only one part of the cells, such as 2/8")
+	flags.DurationVar(&f.program.Delay, "delay", fencepost.DefaultSweepDelay, "how long the fault delay lasts")
+	flags.StringVar(&f.output, "output", outputText, "`FORMAT`: text, json, junit or html")
+	flags.StringArrayVar(&f.reports, "report", nil, "`FILE`: also write it as .json, .xml, .html or text; repeatable")
 	flags.BoolVar(&f.exitOnEOF, "exit-on-eof", false, "end when standard input ends")
-	f.commonFlags.register(flags, defaultSweepSeed, "seed of all random choices")
-	setGroup(flags, flagtable.Cells, "delay")
+	f.commonFlags.register(flags, defaultSweepSeed, "`N`: the seed of random choices")
+	flags.Lookup("strict").Usage = "fail for doubts, probable duplicates and stalls"
+	setGroup(flags, flagtable.Cells, "delay", "seed")
 	setGroup(flags, flagtable.Reports, "output", "report")
 	setGroup(flags, flagtable.Speed, "shard")
 	setGroup(flags, flagtable.Program, "exit-on-eof")
 	setGroup(flags, flagtable.Common, "input", "requests", "process", "dependency", "env", "list")
+	describeElsewhere(flags, "The broker (see fencepost --help)", flagtable.Broker)
 }
 
 // check returns an error for an invalid flag, before anything runs.

@@ -17,13 +17,13 @@ func newVerdict() *cobra.Command {
 	var records, ignore []string
 	cmd := &cobra.Command{
 		Use:   "verdict [TOPIC...]",
-		Short: "Ask a running broker whether every record was written exactly once",
+		Short: "Ask whether every record was written exactly once",
 		Long: `Ask a running broker whether every record was written exactly once.
 
 Exit codes:
-  0  PASSED: every record was written exactly once
-  1  FAILED: some record was not; with --final also if nothing was produced, or if a fault rule never fired
-  3  UNDECIDED: a doubt may hide damage, or a client may still send a record again`,
+  0  PASSED
+  1  FAILED: damage is proved, or --final finds no records or an unfired rule
+  3  UNDECIDED: a doubt may hide damage, or a client may still retry`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			query := url.Values{"topic": args, "records": records, "ignore": ignore}
 			if expect != "" {
@@ -51,11 +51,11 @@ Exit codes:
 	c.register(cmd)
 	flags := cmd.Flags()
 	flags.SortFlags = false
-	flags.DurationVar(&wait, "wait", 0, "wait up to `DURATION` for retries")
+	flags.DurationVar(&wait, "wait", 0, "wait this long for retries")
 	flags.BoolVar(&final, "final", false, "all clients have ended, so expect no retries")
-	flags.StringArrayVar(&records, "records", nil, "expect `TOPIC=N` records; repeatable")
-	flags.StringVar(&expect, "expect", "", "expect `exactly-once|at-least-once` (default: as the broker does)")
-	flags.StringArrayVar(&ignore, "ignore", nil, "do not judge the topics that match `PATTERN`; repeatable")
+	flags.StringArrayVar(&records, "records", nil, "`TOPIC=N`: expect N records in a topic; repeatable")
+	flags.StringVar(&expect, "expect", "", "`PROMISE`: exactly-once or at-least-once (default: the broker's)")
+	flags.StringArrayVar(&ignore, "ignore", nil, "`PATTERN`: do not judge these topics; repeatable")
 	flags.BoolVar(&strict, "strict", false, "fail for every doubt, and for a probable duplicate")
 	flags.BoolVar(&ordered, "ordered", false, "fail if records are out of order")
 	return cmd

@@ -26,7 +26,7 @@ const (
 var Formats = []string{formatRPK, formatKafkaUI, formatRedpandaConsole, formatControlCenter, formatConsole}
 
 // FormatUsage is the help text of --input-format.
-const FormatUsage = "read the files, with keys and headers, as this `TOOL` has exported them: rpk, kafka-ui, redpanda-console, control-center, or console for kafka-console-consumer"
+const FormatUsage = "`TOOL`: read an export of rpk, kafka-ui, redpanda-console, control-center or console"
 
 // exported has the fields of the JSON of rpk, Kafka UI and Control Center, which differ in their case. Others are ignored.
 type exported struct {

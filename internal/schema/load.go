@@ -15,8 +15,8 @@ type Flags struct{ Values, Keys []string }
 
 // The help texts of the flags.
 const (
-	ValuesUsage = "encode and decode a topic's values with a schema, as `TOPIC=FILE`, such as orders=order.avsc or orders=order.proto:shop.Order; with bare: before the file, values have no schema id; repeatable"
-	KeysUsage   = "the schema of a topic's keys, as `TOPIC=FILE`, or a type such as orders=long: short, int, long, float or double; repeatable"
+	ValuesUsage = "`TOPIC=FILE`: the Avro, Protobuf or JSON schema of the values; repeatable"
+	KeysUsage   = "`TOPIC=FILE`: the schema of the keys, or a type such as long; repeatable"
 )
 
 // Load reads the schemas. Relative paths are under dir. Without flags the Set is nil.

@@ -46,8 +46,8 @@ const (
 
 // The help texts of flags that init and records have, too.
 const (
-	ConfineUsage    = "keep the program from other servers than those of its run, and from changing your SQLite files; needs Linux. To do without, use --confine=false or FENCEPOST_CONFINE=false"
-	MayConnectUsage = "let the confined program also reach `ADDRESS`: HOST:PORT, or the path of a unix socket; repeatable"
+	ConfineUsage    = "keep the program from other servers and from your SQLite files; needs Linux"
+	MayConnectUsage = "`ADDRESS`: let the program reach this HOST:PORT or socket; repeatable"
 )
 
 // maxParallel is far more runs at a time than a sweep has cells.
@@ -56,63 +56,63 @@ const maxParallel = 1000
 // Flags returns the table, with fields that point into v. Within a group, its order is that of the help text.
 func (v *Values) Flags() []Flag {
 	return []Flag{
-		{Name: "input", Group: Records, Field: &v.Inputs, Single: true, Path: afterName, Usage: "feed a service the records of a file or a folder, as `TOPIC=FILE`; repeatable"},
-		{Name: "in-order", Group: Records, Field: &v.InOrder, Single: true, Usage: "feed each --input file only after the program has handled the one before, in the order of the flags; to check the order of outputs, use --ordered"},
-		{Name: "input-key", Group: Records, Field: &v.InputKey, Single: true, Usage: "take each record's key from the JSON `FIELD`"},
-		{Name: "key-separator", Group: Records, Field: &v.KeySeparator, Single: true, Usage: "read each line as a key, this `TEXT` and a value, as kafka-console-producer does"},
+		{Name: "input", Group: Records, Field: &v.Inputs, Single: true, Path: afterName, Usage: "`TOPIC=FILE`: feed the records of a file or folder to a topic; repeatable"},
+		{Name: "in-order", Group: Records, Field: &v.InOrder, Single: true, Usage: "feed each file after the one before is handled"},
+		{Name: "input-key", Group: Records, Field: &v.InputKey, Single: true, Usage: "`FIELD`: take each record's key from this JSON field"},
+		{Name: "key-separator", Group: Records, Field: &v.KeySeparator, Single: true, Usage: "`TEXT`: split each line into key and value at this text"},
 		{Name: "input-format", Group: Records, Field: &v.InputFormat, Single: true, Usage: recordfile.FormatUsage},
-		{Name: "service", Group: Records, Field: &v.Service, Single: true, Usage: "the program keeps running; needed if it has no --input, or exits when it is idle"},
+		{Name: "service", Group: Records, Field: &v.Service, Single: true, Usage: "the program does not end by itself"},
 
-		{Name: "requests", Group: Requests, Field: &v.Requests, Path: whole, Usage: "send an application the HTTP requests of a .http `FILE`"},
-		{Name: "requests-env", Group: Requests, Field: &v.RequestsEnv, Usage: "use the environment `NAME` of http-client.env.json"},
-		{Name: "requests-var", Group: Requests, Field: &v.RequestsVars, ByName: true, Usage: "set `NAME=VALUE` in the requests, such as 'host=127.0.0.1:{port:web}'; repeatable"},
-		{Name: "requests-key", Group: Requests, Field: &v.RequestsKeys, Usage: "retry failed requests that have an idempotency key in the header, parameter or field `NAME`; repeatable"},
+		{Name: "requests", Group: Requests, Field: &v.Requests, Path: whole, Usage: "`FILE`: send the HTTP requests of this .http file"},
+		{Name: "requests-env", Group: Requests, Field: &v.RequestsEnv, Usage: "`NAME`: use this environment of http-client.env.json"},
+		{Name: "requests-var", Group: Requests, Field: &v.RequestsVars, ByName: true, Usage: "`NAME=VALUE`: set a variable of the .http file; repeatable"},
+		{Name: "requests-key", Group: Requests, Field: &v.RequestsKeys, Usage: "`NAME`: retry requests that have this idempotency key; repeatable"},
 		{Name: "retry", Group: Requests, Field: &v.Retry, Usage: "also retry requests that have no idempotency key"},
 
-		{Name: "process", Group: Program, Field: &v.Processes, Usage: "run one of several processes, as `NAME=COMMAND`, in place of a program after --; repeatable"},
-		{Name: "env", Group: Program, Field: &v.Env, Single: true, ByName: true, Usage: "give the program the variable `NAME=VALUE`, such as 'BROKERS={brokers}' for the broker's address; repeatable"},
-		{Name: "env-file", Group: Program, Field: &v.EnvFile, Single: true, Path: whole, Usage: "give the program the variables of the dotenv `FILE` that are not set otherwise"},
-		{Name: "template", Group: Program, Field: &v.Templates, Single: true, Path: whole, Usage: "copy the config `FILE` to {dir}, the directory of each run, and replace its placeholders; repeatable"},
-		{Name: "setup", Group: Program, Field: &v.Setup, Single: true, Usage: "run `COMMAND` before each run"},
-		{Name: "teardown", Group: Program, Field: &v.Teardown, Single: true, Usage: "run `COMMAND` after each run, also after Ctrl-C"},
-		{Name: "signal", Group: Program, Field: &v.Signal, Single: true, Usage: "kill or pause a container or a daemon with `COMMAND`, such as 'docker kill --signal {signal} billing-{run}'"},
-		{Name: "instances", Group: Program, Field: &v.Instances, Max: 2, Usage: "run at most `N` instances of a consumer at a time, 1 or 2 (default: 2 if it joins a group)"},
-		{Name: "listen", Group: Program, Field: &v.Listen, Usage: "serve Kafka at the fixed address `HOST:PORT`, which allows only one run at a time"},
+		{Name: "process", Group: Program, Field: &v.Processes, Usage: "`NAME=COMMAND`: run one of several processes, in place of PROGRAM; repeatable"},
+		{Name: "env", Group: Program, Field: &v.Env, Single: true, ByName: true, Usage: "`NAME=VALUE`: set a variable, such as 'BROKERS={brokers}'; repeatable"},
+		{Name: "env-file", Group: Program, Field: &v.EnvFile, Single: true, Path: whole, Usage: "`FILE`: take the variables that are not set from this file"},
+		{Name: "template", Group: Program, Field: &v.Templates, Single: true, Path: whole, Usage: "`FILE`: copy a file to {dir}, and fill in its placeholders; repeatable"},
+		{Name: "setup", Group: Program, Field: &v.Setup, Single: true, Usage: "`COMMAND`: run this before each run"},
+		{Name: "teardown", Group: Program, Field: &v.Teardown, Single: true, Usage: "`COMMAND`: run this after each run, also after Ctrl-C"},
+		{Name: "signal", Group: Program, Field: &v.Signal, Single: true, Usage: "`COMMAND`: send {signal} to a container with this command"},
+		{Name: "instances", Group: Program, Field: &v.Instances, Max: 2, Usage: "`1|2`: limit the instances (default: 2 if it joins a group)"},
+		{Name: "listen", Group: Program, Field: &v.Listen, Usage: "`HOST:PORT`: serve Kafka at a fixed address, one run at a time"},
 
-		{Name: "dependency", Group: Dependencies, Field: &v.Dependencies, Single: true, Path: afterStub, Absolute: true, ByName: true, Usage: "put a proxy in front of a database or an API, as `NAME=URL`; the program finds the proxy's URL in the variable NAME. NAME alone takes the URL from that variable; repeatable"},
+		{Name: "dependency", Group: Dependencies, Field: &v.Dependencies, Single: true, Path: afterStub, Absolute: true, ByName: true, Usage: "`NAME=URL`: put a proxy in front of a database or an API; the program finds it in the variable NAME; repeatable"},
 		{Name: "confine", Group: Dependencies, Field: &v.Confine, Single: true, IsOn: true, Usage: ConfineUsage},
 		{Name: "may-connect", Group: Dependencies, Field: &v.MayConnect, Single: true, Usage: MayConnectUsage},
-		{Name: "may-change", Group: Dependencies, Field: &v.MayChange, Single: true, Usage: "with --upstream, let the runs change the topic, group or transactional id `NAME`, although the cluster had it before; repeatable"},
-		{Name: "calls", Group: Dependencies, Field: &v.Calls, Single: true, Usage: "check that the program's HTTP calls that match `PATTERN`, such as 'POST /charges', are neither lost nor repeated; repeatable"},
-		{Name: "calls-key", Group: Dependencies, Field: &v.CallsKey, Single: true, Usage: "calls with the same `HEADER` count once (default: Idempotency-Key)"},
-		{Name: "effects", Group: Dependencies, Field: &v.Effects, Single: true, Usage: "read what the program has written outside Kafka with `COMMAND`, which prints one line for each write"},
-		{Name: "copy", Group: Dependencies, Field: &v.Copies, Single: true, Usage: "always compare the keys of the Redis dependency `NAME`; with a placeholder in a URL of Redis or MySQL, also make the copy whose data is compared; repeatable"},
-		{Name: "allow-foreign-writes", Group: Dependencies, Field: &v.AllowForeignWrites, Single: true, Usage: "let the program change real data outside its copy of the database: roles, other databases, foreign tables and dblink"},
+		{Name: "may-change", Group: Dependencies, Field: &v.MayChange, Single: true, Usage: "`NAME`: allow changes to this topic or group of --upstream; repeatable"},
+		{Name: "calls", Group: Dependencies, Field: &v.Calls, Single: true, Usage: "`PATTERN`: check these HTTP calls, such as 'POST /charges'; repeatable"},
+		{Name: "calls-key", Group: Dependencies, Field: &v.CallsKey, Single: true, Usage: "`HEADER`: calls with the same value in this header count once (default: Idempotency-Key)"},
+		{Name: "effects", Group: Dependencies, Field: &v.Effects, Single: true, Usage: "`COMMAND`: this prints a line for each write outside Kafka"},
+		{Name: "copy", Group: Dependencies, Field: &v.Copies, Single: true, Usage: "`NAME`: always compare the keys of this Redis dependency; repeatable"},
+		{Name: "allow-foreign-writes", Group: Dependencies, Field: &v.AllowForeignWrites, Single: true, Usage: "let the program change real data outside its copy"},
 
 		{Name: "list", Group: Cells, Field: &v.List, Usage: "run without faults, and list the outputs and cells"},
-		{Name: "only", Group: Cells, Field: &v.Only, Usage: "run only the cells that match `PATTERN`, such as kill; repeatable"},
-		{Name: "max-kinds", Group: Cells, Field: &v.MaxKinds, Max: spec.MostKinds, Usage: "test up to `N` kinds of records (default 12), or N kinds of requests beside the first of each route (default 20)"},
+		{Name: "only", Group: Cells, Field: &v.Only, Usage: "`PATTERN`: run only the cells that match, such as kill; repeatable"},
+		{Name: "max-kinds", Group: Cells, Field: &v.MaxKinds, Max: spec.MostKinds, Usage: "`N`: test up to N kinds of input (default: 12 for records, 20 for requests)"},
 		{Name: "repeat", Group: Cells, Field: &v.Repeat, Max: sweep.MaxRepeat, Usage: "run each cell `N` times"},
-		{Name: "disturb", Group: Cells, Field: &v.Disturb, Usage: "add a cell in which `COMMAND` disrupts a dependency for a moment"},
-		{Name: "response", Group: Cells, Field: &v.Responses, Path: afterName, ByName: true, Usage: "add cells in which an HTTP dependency returns the error response that you have saved in a file, as `NAME=FILE`; repeatable"},
-		{Name: "outage", Group: Cells, Field: &v.Outage, Usage: "for a program that ends: how long a long-outage lasts at most, and a crashed leader stays down (default: 25s and 500ms)"},
+		{Name: "disturb", Group: Cells, Field: &v.Disturb, Usage: "`COMMAND`: add a cell in which this disrupts a dependency"},
+		{Name: "response", Group: Cells, Field: &v.Responses, Path: afterName, ByName: true, Usage: "`NAME=FILE`: add cells in which an API returns this saved error; repeatable"},
+		{Name: "outage", Group: Cells, Field: &v.Outage, Usage: "limit the length of a long-outage (default: 25s)"},
 
-		{Name: "expect", Group: Outcomes, Field: new([]string), Usage: "expect `exactly-once|at-least-once` of all outputs, or of one topic or table, as in invoices=at-least-once; repeatable"},
-		{Name: "last", Group: Outcomes, Field: &v.Last, Single: true, Usage: "compare only the last value of each key in a topic, or one JSON field of that value, as `TOPIC[=FIELD]`; repeatable"},
-		{Name: "given-up", Group: Outcomes, Field: &v.GivenUp, Usage: "work is given up on purpose, and not lost, if the program writes it with the status `NAME`, or to a topic or table of that name; repeatable"},
-		{Name: "allow", Group: Outcomes, Field: &v.Allowed, Usage: "let `WHAT` pass: cells, an outcome or a note, or CELLS=OUTCOME, such as kill=duplicated; repeatable"},
-		{Name: "forbid", Group: Outcomes, Field: &v.Forbid, Usage: "fail for `WHAT`, which is written as for --allow, such as blocked; repeatable"},
+		{Name: "expect", Group: Outcomes, Field: new([]string), Usage: "`[OUTPUT=]PROMISE`: exactly-once or at-least-once, of all outputs or of one topic or table; repeatable"},
+		{Name: "last", Group: Outcomes, Field: &v.Last, Single: true, Usage: "`TOPIC[=FIELD]`: compare only the last value of each key; repeatable"},
+		{Name: "given-up", Group: Outcomes, Field: &v.GivenUp, Usage: "`NAME`: this status, topic or table marks work as given up; repeatable"},
+		{Name: "allow", Group: Outcomes, Field: &v.Allowed, Usage: "`WHAT`: let cells, an outcome or a note pass, as in kill=duplicated; repeatable"},
+		{Name: "forbid", Group: Outcomes, Field: &v.Forbid, Usage: "`WHAT`: fail for cells, an outcome or a note; repeatable"},
 
-		{Name: "verbose", Group: Reports, Field: &v.Verbose, Usage: "list each cell in the report, and say what was tried also if the sweep fails"},
-		{Name: "baseline", Group: Reports, Field: &v.Earlier, Path: whole, Usage: "fail only for bugs that the JSON report `FILE` lacks"},
+		{Name: "verbose", Group: Reports, Field: &v.Verbose, Usage: "list each cell, and all that was tried"},
+		{Name: "baseline", Group: Reports, Field: &v.Earlier, Path: whole, Usage: "`FILE`: fail only for bugs that this JSON report lacks"},
 
-		{Name: "quick", Group: Speed, Field: &v.Quick, Usage: "run only the cells that find the most bugs, for each kind of record"},
-		{Name: "parallel", Group: Speed, Field: &v.Parallel, Max: maxParallel, Usage: "`N` runs at a time (default: by CPU and memory)"},
+		{Name: "quick", Group: Speed, Field: &v.Quick, Usage: "run only the cells that find the most bugs"},
+		{Name: "parallel", Group: Speed, Field: &v.Parallel, Max: maxParallel, Usage: "`N`: runs at a time (default: by CPU and memory)"},
 		{Name: "fail-fast", Group: Speed, Field: &v.FailFast, Usage: "end at the first bug that is confirmed"},
 		{Name: "wait", Group: Speed, Field: &v.Wait, Single: true, Usage: "wait this long for late outputs"},
-		{Name: "timeout", Group: Speed, Field: &v.Timeout, Single: true, Usage: "limit the time of each run (default: 3m for a service or an application, and 1m in a sweep of a program that ends, without its waits for a dropped or delayed response)"},
+		{Name: "timeout", Group: Speed, Field: &v.Timeout, Single: true, Usage: "limit each run (default: 3m for a service, 1m in a sweep of a program that ends)"},
 		{Name: "abort-transactions", Group: Speed, Field: &v.AbortTransactions, Single: true, Usage: "abort a killed program's transactions at once"},
-		{Name: "plain-starts", Group: Speed, Field: &v.PlainStarts, Usage: "do not speed up starts: set no JAVA_TOOL_OPTIONS or NODE_COMPILE_CACHE, and extract no jar"},
+		{Name: "plain-starts", Group: Speed, Field: &v.PlainStarts, Usage: "do not speed up the starts of Java and Node"},
 
 		{Name: "ordered", Field: new(bool)},
 		{Name: "schema", Field: new([]string), Path: afterSchema},

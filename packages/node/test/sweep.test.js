@@ -58,5 +58,5 @@ test('each option in the types is a flag', () => {
   const [declared] = /interface SweepOptions[^]*?\n}/.exec(readFileSync(`${__dirname}/../index.d.ts`, 'utf8'))
   const help = execFileSync(binary(), ['sweep', '--help'], { encoding: 'utf8' })
   const flags = [...declared.matchAll(/^ {2}(\w+)\?/gm)].map(([, name]) => name.replace(/[A-Z]/g, '-$&').toLowerCase())
-  assert.deepEqual(flags.filter((flag) => !help.includes(`  --${flag} `)), ['topics', 'cwd'])
+  assert.deepEqual(flags.filter((flag) => !new RegExp(`^  (--[\\w-]+, )*--${flag}[,\\s]`, 'm').test(help)), ['topics', 'cwd'])
 })
