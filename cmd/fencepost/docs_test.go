@@ -53,8 +53,8 @@ func TestDocsArguments(t *testing.T) {
 		t.Errorf("a section as the second argument: got %q", got)
 	}
 	var out, errors strings.Builder
-	const want = "fencepost: unknown page \"client\"; did you mean \"clients\"?\ntry: fencepost docs, to list the pages\n"
-	if code := run(t.Context(), []string{"docs", "client"}, &out, &errors); code != exitError || errors.String() != want {
+	const want = "fencepost: unknown page \"recipe\"; did you mean \"recipes\"?\ntry: fencepost docs, to list the pages\n"
+	if code := run(t.Context(), []string{"docs", "recipe"}, &out, &errors); code != exitError || errors.String() != want {
 		t.Errorf("got exit code %d and %q, want %q", code, &errors, want)
 	}
 }

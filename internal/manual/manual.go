@@ -67,10 +67,26 @@ func (m Manual) find(name string) (string, error) {
 		}
 		names = append(names, pageName(file))
 	}
+	if found := m.sectionsAbout(want, names); found != nil {
+		return "", fmt.Errorf("unknown page %q; did you mean %s?", name, text.JoinOr(found))
+	}
 	if found := text.Suggest(want, names); found != "" {
 		return "", fmt.Errorf("unknown page %q; did you mean %q?", name, found)
 	}
 	return "", fmt.Errorf("unknown page %q: want %s", name, text.JoinOr(names))
+}
+
+// sectionsAbout returns the sections of the pages that have a word in their heading, as PAGE#SECTION.
+func (m Manual) sectionsAbout(word string, pages []string) (found []string) {
+	for _, page := range pages {
+		source, _ := fs.ReadFile(m.Files, "docs/"+page+".md") // a page that cannot be read has none
+		for _, l := range parse(string(source)) {
+			if l.level > 0 && strings.Contains("-"+l.anchor+"-", "-"+word+"-") {
+				found = append(found, page+"#"+l.anchor)
+			}
+		}
+	}
+	return found
 }
 
 // typedName returns the name of a page that a user has typed, perhaps as a path.

@@ -35,6 +35,9 @@ func TestRead(t *testing.T) {
 				"c (https://github.com/fencepostmq/fencepost/blob/main/CHANGELOG.md#x), d (https://example.com/e.md)\n",
 
 			"cleints":               `unknown page "cleints"; did you mean "clients"?`,
+			"Flag":                  `unknown page "Flag"; did you mean clients#the---flag-v2?`,
+			"same":                  `unknown page "same"; did you mean clients#same or clients#same-1?`,
+			"heading":               `unknown page "heading": want README, clients or links`,
 			"../go.mod":             `unknown page "../go.mod": want README, clients or links`,
 			"clients#sane":          `page clients: unknown section "sane"; did you mean "same"?`,
 			"clients#not-a-heading": `page clients: unknown section "not-a-heading": want clients, the---flag-v2, same or same-1`,
