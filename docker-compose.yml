@@ -1,5 +1,5 @@
 # The producer loses the first acknowledgement of every batch and sends the batch again. The
-# consumer then reads every record once. See docs/docker.md.
+# consumer then reads every record once. See docs/running-broker.md#docker.
 # Start it with "docker compose up --build --force-recreate", because a running broker keeps its records.
 
 x-kcat: &kcat

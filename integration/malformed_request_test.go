@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"math"
 	"net"
-	"os"
 	"slices"
 	"strings"
 	"sync"
@@ -18,7 +17,6 @@ import (
 	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
 	"github.com/fencepostmq/fencepost/internal/wire"
-	"github.com/google/go-cmp/cmp"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"go.uber.org/zap"
@@ -26,7 +24,7 @@ import (
 	"go.uber.org/zap/zaptest/observer"
 )
 
-// A malformedRequest is a request that the broker must survive. Its limit is a row of a table in docs/reliability.md.
+// A malformedRequest is a request that the broker must survive. Its limit is a row of a table in docs/apis.md#limits.
 type malformedRequest struct {
 	name       string
 	bytes      []byte
@@ -207,34 +205,18 @@ func gzipBomb() []byte {
 	return fixture.NewRawBatch(1, make([]byte, 300<<20), fixture.WithCodec(fixture.Gzip))
 }
 
-var update = flag.Bool("update", false, "write the table of malformed requests in docs/reliability.md")
+var update = flag.Bool("update", false, "write the table of malformed requests in docs/apis.md#limits")
 
-// TestMalformedRequestPage compares the table in docs/reliability.md with malformedRequests.
+// TestMalformedRequestPage compares the table in docs/apis.md#limits with malformedRequests.
 func TestMalformedRequestPage(t *testing.T) {
-	const file, start, end = "../docs/reliability.md", "<!-- malformed requests -->\n", "<!-- end -->"
-	page, err := os.ReadFile(file)
-	if err != nil {
-		t.Fatal(err)
-	}
-	before, rest, found := strings.Cut(string(page), start)
-	table, after, ended := strings.Cut(rest, end)
-	if !found || !ended {
-		t.Fatalf("%s has no table of malformed requests", file)
-	}
 	want := "| limit | if it is exceeded |\n|---|---|\n"
 	for _, tt := range malformedRequests() {
 		if row := fmt.Sprintf("| %s | %s |\n", tt.limit, tt.result); tt.limit != "" && !strings.Contains(want, row) {
 			want += row
 		}
 	}
-	if *update {
-		if err := os.WriteFile(file, []byte(before+start+want+end+after), 0o644); err != nil {
-			t.Fatal(err)
-		}
-		return
-	}
-	if diff := cmp.Diff(want, table); diff != "" {
-		t.Errorf("%s differs from the test (-test +page): go test ./integration -run Page -update\n%s", file, diff)
+	if err := fixture.CheckGenerated("../docs/apis.md", "malformed requests", want, *update); err != nil {
+		t.Error(err)
 	}
 }
 

@@ -13,7 +13,7 @@ func newDocs() *cobra.Command {
 		Use:   "docs [PAGE[#SECTION]]",
 		Short: "Print a page of the manual, or list the pages",
 		Example: `  fencepost docs
-  fencepost docs tutorial | less
+  fencepost docs quickstart | less
   fencepost docs troubleshooting#no-effect`,
 		Args: cobra.MaximumNArgs(2), // a space may stand for the #
 		RunE: func(cmd *cobra.Command, args []string) error {

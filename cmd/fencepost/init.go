@@ -30,7 +30,7 @@ func newInit() *cobra.Command {
 		Long: `Write fencepost.yaml for a first sweep of a consumer.
 
 It reads the project's settings. Then it starts the program on copies of its
-databases, to learn its topics and addresses. See fencepost docs real-data.
+databases, to learn its topics and addresses. See fencepost docs databases#your-real-data.
 
 Exit codes:
   0  the file is written

@@ -113,7 +113,7 @@ func suggestion(err error, cmd *cobra.Command) string {
 	case cmd.Name() == "docs":
 		return "fencepost docs, to list the pages"
 	case errors.As(err, &dataErr):
-		return "fencepost docs data#errors"
+		return "fencepost docs running-broker#errors-of-a-folder"
 	case errors.As(err, &rejection):
 		return "fencepost docs gateway#your-topics-and-groups-stay-as-they-are"
 	case errors.As(err, &upstreamErr):

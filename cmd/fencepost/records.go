@@ -20,7 +20,7 @@ func newRecords() *cobra.Command {
 		Long: `Print the records of a topic of a running broker.
 
 With --save, run a producer, and save its records as a file for --input. See
-fencepost docs records#records-from-your-producer`,
+fencepost docs input#records-from-your-producer`,
 		Args:    saving.checkArgs,
 		Example: "  fencepost records orders --output json | jq -r .value\n  " + saveExample,
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -144,7 +144,7 @@ func TestDataRejected(t *testing.T) {
 		args []string
 		want string
 	}{
-		{[]string{"--data", used}, "is locked by another broker: stop that broker, or name another folder\ntry: fencepost docs data#errors"},
+		{[]string{"--data", used}, "is locked by another broker: stop that broker, or name another folder\ntry: fencepost docs running-broker#errors-of-a-folder"},
 		{[]string{"--data", file}, "name a folder"},
 		{[]string{"--data", ""}, "--data needs the name of a folder"},
 		{[]string{"--data", unused, "--upstream", "127.0.0.1:" + servertest.FreePort(t)}, "use either --data or --upstream"},

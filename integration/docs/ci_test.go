@@ -9,7 +9,7 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// TestWorkflow runs the sweep of ci.md in a new clone of a compose project.
+// TestWorkflow runs the workflow of recipes.md in a new clone of a compose project.
 func TestWorkflow(t *testing.T) {
 	tier.Need(t, tier.Full)
 	t.Parallel()
@@ -49,8 +49,13 @@ func sweepStep(t *testing.T) string {
 	var workflow struct {
 		Jobs map[string]struct{ Steps []struct{ Name, Run string } }
 	}
-	if err := yaml.Unmarshal([]byte(readPage("ci.md", readText(t, manualDir+"ci.md")).blocks[0].text()), &workflow); err != nil {
-		t.Fatal(err)
+	for _, b := range readPage("recipes.md", readText(t, manualDir+"recipes.md")).blocks {
+		if b.mark != "read by integration/docs/ci_test.go" {
+			continue
+		}
+		if err := yaml.Unmarshal([]byte(b.text()), &workflow); err != nil {
+			t.Fatal(err)
+		}
 	}
 	for _, step := range workflow.Jobs["sweep"].Steps {
 		if step.Name == "Sweep" {

@@ -1,4 +1,4 @@
-// Package docs_test checks the pages in docs/ and README.md.
+// Package docs_test checks the pages in docs/, README.md and the tutorial.
 //
 // It checks the tables and links of every Markdown file of the repository.
 //
@@ -60,7 +60,7 @@ func pages(t *testing.T) (all []page) {
 	if err != nil || len(files) == 0 {
 		t.Fatalf("found no pages: %v", err)
 	}
-	for _, file := range append(files, "../../README.md") {
+	for _, file := range append(files, "../../README.md", "../../examples/billing/tutorial/README.md") {
 		text, err := os.ReadFile(file)
 		if err != nil {
 			t.Fatal(err)
@@ -76,7 +76,7 @@ func TestCommands(t *testing.T) {
 		if !slices.ContainsFunc(p.blocks, func(b block) bool { return b.kind == "console" }) {
 			continue
 		}
-		t.Run(filepath.Base(p.file), func(t *testing.T) {
+		t.Run(p.name(), func(t *testing.T) {
 			t.Parallel()
 			s := newTranscript(t)
 			for _, b := range p.blocks {

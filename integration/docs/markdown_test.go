@@ -1,6 +1,7 @@
 package docs_test
 
 import (
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strconv"
@@ -28,6 +29,14 @@ func (b block) text() string { return strings.Join(b.lines, "\n") + "\n" }
 
 // marker returns the rest of the comment before the block if it begins with word.
 func (b block) marker(word string) (string, bool) { return strings.CutPrefix(b.mark, word+" ") }
+
+// name returns the name of a page's file, or of its folder for a README.
+func (p page) name() string {
+	if dir, file := filepath.Split(strings.TrimPrefix(p.file, "../../")); file == "README.md" && dir != "" {
+		return filepath.Base(dir)
+	}
+	return filepath.Base(p.file)
+}
 
 const fence = "```"
 

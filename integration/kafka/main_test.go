@@ -12,7 +12,7 @@
 //	FENCEPOST_KAFKA=HOST:PORT go test ./integration/kafka    also compares that Kafka with the recording
 //	FENCEPOST_KAFKA=start go test ./integration/kafka        downloads and starts Kafka for that
 //	FENCEPOST_KAFKA=... go test ./integration/kafka -record  updates the recording
-//	go test ./integration/kafka -update                      writes docs/differences.md
+//	go test ./integration/kafka -update                      writes docs/apis.md#differences
 //
 // The scripts that wait for timeouts of groups also need FENCEPOST_TESTS=e2e.
 //
@@ -38,7 +38,7 @@ const version = "4.4.0"
 
 var (
 	record     = flag.Bool("record", false, "update the recording from the live broker")
-	update     = flag.Bool("update", false, "write docs/differences.md")
+	update     = flag.Bool("update", false, "write docs/apis.md#differences")
 	operations = flag.Int("operations", 50_000, "operations of the random comparison")
 )
 

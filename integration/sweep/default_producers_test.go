@@ -20,7 +20,7 @@ import (
 func TestDefaultProducers(t *testing.T) {
 	tier.Need(t, tier.Full)
 	t.Parallel()
-	// These clients fail a send with this error if a Produce gets no response. docs/clients.md has their reasons.
+	// These clients fail a send with this error if a Produce gets no response. docs/bugs.md#clients has their reasons.
 	errorAfterDrop := map[string]string{
 		"kafkajs":      "KafkaJSNumberOfRetriesExceeded",
 		"platformatic": "Request timed out",

@@ -135,7 +135,7 @@ func TestRealDataInRedis(t *testing.T) {
 // composeGrant returns the SQL of the compose file in the manual.
 func composeGrant(t *testing.T) string {
 	t.Helper()
-	manual, err := os.ReadFile("../../docs/database-copies.md")
+	manual, err := os.ReadFile("../../docs/databases.md")
 	grant := regexp.MustCompile(`content: \|\n((?: +(?:GRANT|SET) .*\n)+)`).FindSubmatch(manual)
 	if err != nil || grant == nil {
 		t.Fatalf("the manual has no grant: %v", err)

@@ -16,7 +16,7 @@ import (
 )
 
 // Package integration/kafka compares transactions with Apache Kafka. These tests cover the APIs and
-// versions that it does not use, limits, and what docs/reliability.md promises.
+// versions that it does not use, limits, and what docs/apis.md#limits promises.
 
 // initProducerID returns the producer of a transactional id, or a new one for "". current is the
 // producer that the client has, nil for none.

@@ -17,7 +17,7 @@ func AdviceAfterFailure(c cell.Cell, client verdict.Library) string {
 	case cell.LongOutage:
 		return "nothing: " + reported + ", with which its client has given up"
 	case cell.Drop:
-		return reported + ", but a retry on a new connection would have worked: let the client retry for longer, if it can (see fencepost docs clients#defaults). " +
+		return reported + ", but a retry on a new connection would have worked: let the client retry for longer, if it can (see fencepost docs bugs#clients). " +
 			"A loop in your own code can make duplicates"
 	case cell.Disconnect, cell.Crash:
 		advice := reported + ", but the client's own retry on a new connection would have worked"

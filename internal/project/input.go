@@ -33,7 +33,7 @@ func (p *Project) InputAdvice() (all []string) {
 			"list the earlier events first. A topic may come several times")
 	}
 	if p.needsTypeHeader() {
-		all = append(all, "give each record the header __TypeId__ with the name of its class, which Spring's JsonDeserializer needs. Saved records have it; see fencepost docs records")
+		all = append(all, "give each record the header __TypeId__ with the name of its class, which Spring's JsonDeserializer needs. Saved records have it; see fencepost docs input")
 	}
 	if p.opensPort {
 		all = append(all, "the program opens a port. If its HTTP routes produce the records, --requests FILE can replace the input; see fencepost docs program#requests")

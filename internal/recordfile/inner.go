@@ -20,7 +20,7 @@ func (f *File) noteInnerRecord() {
 			continue
 		}
 		note := fmt.Sprintf("line %d has a topic, a partition, an offset and a value, but all of it is sent as one value; "+
-			"if it is an export, convert it to whole records (fencepost docs records#the-fields-of-a-record)", f.Lines[i])
+			"if it is an export, convert it to whole records (fencepost docs input#the-fields-of-a-record)", f.Lines[i])
 		f.Note = strings.TrimSuffix(note+"; "+f.Note, "; ")
 		return
 	}

@@ -18,7 +18,7 @@ import (
 // A change alters the saved run of a cell, or the flags of its sweep.
 type change func(*spec.Spec, *recording.Recording)
 
-// A decisionCase is a saved run with some changes, and what docs/outcomes.md says about such a run.
+// A decisionCase is a saved run with some changes, and what docs/cells.md#what-is-compared says about such a run.
 type decisionCase struct {
 	changes []change
 	outcome cell.Outcome

@@ -27,7 +27,7 @@ func ExplainFormat(err error, path string, content []byte, wanted string) error 
 
 // otherFormat returns a sentence about a Postman collection, an OpenAPI file or a compose file, with what to do instead, or else "".
 func otherFormat(content []byte, wanted string) string {
-	const requests = " into a .http file, and give that file to --requests; see fencepost docs http-files"
+	const requests = " into a .http file, and give that file to --requests; see fencepost docs input#files-of-requests"
 	s, err := Normalize(content)
 	switch {
 	case err != nil || !beginsAsData().MatchString(s):

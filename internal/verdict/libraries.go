@@ -13,7 +13,7 @@ type Library struct {
 	DeliveryLimit     string // gives a record up within a sweep's outage
 	RetryFirstRequest string // is needed for a retry if the first request of a connection is cut
 
-	// These are its defaults, as in docs/clients.md.
+	// These are its defaults, as in docs/bugs.md#clients.
 	RequestTimeout time.Duration // after which it stops waiting for a response
 	GivesUpAfter   time.Duration // with idempotence; 0 if it counts its retries
 }
@@ -85,7 +85,7 @@ type adviser func(software, clientID string, weakAcks bool) string
 func idempotenceAdviceInGo(software, clientID string, weakAcks bool) string {
 	// For example, kafka-go's Transport sends neither its name nor a client id.
 	const ofUnknown = "let consumers drop duplicates and use --expect at-least-once; or, if your client has idempotence " +
-		"(see fencepost docs clients#defaults), turn that on"
+		"(see fencepost docs bugs#clients), turn that on"
 	switch name := LibraryOf(software, clientID).name; {
 	case name == "" && weakAcks:
 		return "use acks=all. Then " + ofUnknown

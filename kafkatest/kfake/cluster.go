@@ -2,7 +2,18 @@
 // change its import. [Cluster.Broker] then gives it fault rules and the verdict.
 //
 // What the broker cannot do has no name here, so a test that needs it does not compile. Where kfake and Apache Kafka respond
-// differently, this broker follows Kafka. The command "fencepost docs kfake" prints the manual.
+// differently, this broker follows Kafka:
+//
+//   - An OffsetFetch of an unknown group gets no error, and no offsets.
+//   - A commit to a topic without a name, a batch with invalid gzip, and two changes of one user's SCRAM credentials in a request are rejected.
+//   - The error of a [Fault] has the shape that Kafka gives it. Its Topic matches only a request that names the topic.
+//   - Without [EnableACLs], the APIs for ACLs return SECURITY_DISABLED.
+//   - Request versions are those of Kafka 4. An old client needs With(kafkatest.KafkaVersion("3.9")).
+//
+// A control function must not change a Produce that it passes on, or Close panics. With [EnableSASL], it gets only the login of a
+// client until that has succeeded. [NewCluster] returns an error for more than 9 brokers, and for a broker config that has no effect.
+//
+// The command "fencepost docs go-test#move-from-kfake" prints the manual.
 package kfake
 
 import (

@@ -1,4 +1,4 @@
-/** What a broker has at the start of a test. The keys are those of a scenario file, see `fencepost docs scenario`. */
+/** What a broker has at the start of a test. The keys are those of a scenario file, see `fencepost docs commands#scenario-files`. */
 export interface Scenario {
   /** The names of the topics, each with its number of partitions, such as `orders:3`. */
   topics?: (string | Topic)[]

@@ -63,7 +63,7 @@ func route(client net.Conn, port, database string) {
 	}
 }
 
-// lockedOut is the recipe of docs/real-data.md.
+// lockedOut is the recipe of docs/databases.md#your-real-data.
 const lockedOut = `
 CREATE ROLE sweep LOGIN CREATEDB PASSWORD 'secret';
 GRANT ALL ON ALL TABLES IN SCHEMA public TO sweep;

@@ -18,7 +18,7 @@ func (e *exchanges) failForLack(command string) {
 	if modules := e.handler.redis.original.LackingModules(); modules != "" {
 		why = "and " + modules
 	}
-	const remedy = "Put a redis-server like yours into the PATH, or start one for each run: see fencepost docs database-copies#redis-with-your-own-commands"
+	const remedy = "Put a redis-server like yours into the PATH, or start one for each run: see fencepost docs databases#redis-with-your-own-commands"
 	e.setErr(&LackingError{fmt.Sprintf("%s: the program uses %s, %s. %s", e.name(), command, why, remedy)})
 }
 

@@ -29,9 +29,9 @@ var Groups = []struct {
 	{Program, "fencepost docs program"},
 	{Dependencies, "fencepost docs program#databases-and-apis"},
 	{Cells, "fencepost docs cells"},
-	{Outcomes, "fencepost docs outcomes"},
+	{Outcomes, "fencepost docs cells#what-is-compared"},
 	{Reports, "fencepost docs reports"},
-	{Speed, "fencepost docs speed"},
+	{Speed, "fencepost docs program#speed"},
 	{Broker, ""},
 	{Serving, ""},
 }

@@ -90,7 +90,7 @@ func keepOnlyBlock(decision *Decision) {
 
 // whyNotRejected returns the entry for a copied record that the database has not rejected, or nil.
 func whyNotRejected(r *recording.Recording, b *baseline.Baseline) []trial.Untried {
-	const what, see = "a record that the database rejects", "; see fencepost docs cells#a-bad-record-that-can-be-read"
+	const what, see = "a record that the database rejects", "; see fencepost docs cells#unusual-input"
 	switch {
 	case !r.Reached || firstFailure(r, b) != "":
 		return nil

@@ -23,7 +23,7 @@ import (
 
 // lagAdvice names both fixes for a reader whose result depends on the order of two partitions.
 const lagAdvice = "put related events into one topic with the id of their entity as the key, or store an early record and apply it when the other has come; " +
-	"if the one can never overtake the other, as a reply cannot, this is no concern; see fencepost docs order"
+	"if the one can never overtake the other, as a reply cannot, this is no concern; see fencepost docs program#events-that-depend-on-each-other"
 
 // Lag returns at most one problem, because all have the same cause.
 func Lag(r *recording.Recording, b *baseline.Baseline) []Problem {

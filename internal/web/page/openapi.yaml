@@ -545,7 +545,7 @@ paths:
         - {$ref: "#/components/parameters/Topic"}
       requestBody:
         required: true
-        description: The Content-Type does not matter. The response to GET has this format, too. `fencepost docs records` has further forms, such as JSON lines.
+        description: The Content-Type does not matter. The response to GET has this format, too. `fencepost docs input` has further forms, such as JSON lines.
         content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/NewRecord"}}, examples: {one: {value: [{key: o-1, value: an order}]}}}}
       responses:
         "201":
@@ -860,7 +860,7 @@ components:
         decodes: {type: boolean, description: "There is a registry or a schema, so GET /records takes decode."}
     Scenario:
       type: object
-      description: See `fencepost docs scenario`. The value nothing of expect has no effect here.
+      description: See `fencepost docs commands#scenario-files`. The value nothing of expect has no effect here.
       properties:
         seed: {type: integer, description: "That of the broker, which cannot change."}
         brokers: {type: integer, description: "That of the cluster, which cannot change."}

@@ -2,7 +2,7 @@
 //
 //	api [-outbox] HOST:PORT DIR
 //
-// Without -outbox it has a bug on purpose, which docs/tutorial.md finds: if it dies between the two writes, the order is never sent.
+// Without -outbox it has a bug on purpose, which the tutorial in ../README.md finds: if it dies between the two writes, the order is never sent.
 package main
 
 import (

@@ -2,7 +2,7 @@
 //
 //	billing DIR
 //
-// It has two bugs on purpose, which docs/tutorial.md finds and fixes.
+// It has two bugs on purpose, which the tutorial in ../README.md finds and fixes.
 package main
 
 import (

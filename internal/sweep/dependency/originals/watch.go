@@ -125,5 +125,5 @@ func (s *watched) compare(warn func(string)) error {
 
 func (s *watched) warning() string {
 	parts := text.JoinAnd(text.FirstFew(slices.Sorted(maps.Keys(s.changed)), maxNamed))
-	return text.Printable(fmt.Sprintf("%s has changed: %s. Unless another client has done that, %s; see fencepost docs real-data#without-confinement", s.Name, parts, s.Remedy))
+	return text.Printable(fmt.Sprintf("%s has changed: %s. Unless another client has done that, %s; see fencepost docs databases#without-confinement", s.Name, parts, s.Remedy))
 }

@@ -1,5 +1,5 @@
 // Package httpfile reads a .http file, as VS Code's REST Client and JetBrains IDEs write it, and sends its requests.
-// docs/http-files.md describes the format.
+// docs/input.md#files-of-requests describes the format.
 //
 // It connects only to loopback addresses. It resolves no name, uses no proxy, follows no redirect to another server and never retries.
 // No error has a secret. The package knows nothing of Kafka or of faults.
