@@ -80,6 +80,7 @@ func (p *Project) serviceSource() string {
 
 // moveHosts points the settings at the ports that the compose file publishes, because the program runs outside its network.
 // For example, with ports: ["6000:5432"], postgres://db/shop becomes postgres://127.0.0.1:6000/shop.
+// host.docker.internal and a path in the container, such as /run/secrets/db, stay as they are. The user has to set those in the shell.
 func (p *Project) moveHosts() {
 	// The settings change only at the end, because two hosts may share one DB_PORT.
 	replacements := map[setting]setting{}

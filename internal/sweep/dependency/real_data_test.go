@@ -64,6 +64,7 @@ func route(client net.Conn, port, database string) {
 }
 
 // lockedOut is the recipe of docs/databases.md#your-real-data.
+// It has a price: each user with CREATEDB can copy a template, and DROP DATABASE fails until IS_TEMPLATE is false again.
 const lockedOut = `
 CREATE ROLE sweep LOGIN CREATEDB PASSWORD 'secret';
 GRANT ALL ON ALL TABLES IN SCHEMA public TO sweep;

@@ -11,6 +11,7 @@ import (
 
 // This file ends the leases in Redis whose holder is gone, because they may hold for longer than a run lasts. A mark against duplicates
 // looks the same, so a key ends only if one process keeps asking for it, commits nothing, and nobody renews it.
+// A program that waits for a message instead, as Redisson does, needs a short time to live.
 
 const (
 	minAsks     = 3

@@ -11,6 +11,7 @@ import (
 // The results get the name by which the program has asked, because it may compare the two.
 
 // redirectCatalog replaces the name in conditions such as table_schema = 'shop', and finds the parameters that may have it.
+// It misses a name in a variable, as in table_schema = @db. Such a program needs {NAME.database}.
 func (e *edits) redirectCatalog(s sqltext.Lexemes) {
 	listsDatabases := s.Has(0, "show") && s.HasOneOf(1, "databases", "schemas")
 	asksForOwn := s.Has(0, "show") && !listsDatabases || s.After("database", "(", ")") > 0 || s.After("schema", "(", ")") > 0

@@ -97,6 +97,7 @@ var serverStatements = [][]string{
 var serverObjects = []string{"user", "role", "tablespace", "undo", "logfile", "server", "resource"}
 
 // changesServer reports whether a statement changes something that no clone has.
+// KILL and writes to performance_schema pass, so only the user's privileges stop those.
 func changesServer(s sqltext.Lexemes) bool {
 	kind := 1
 	if s.Has(1, "or", "replace") {

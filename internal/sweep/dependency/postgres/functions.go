@@ -71,6 +71,7 @@ func (p position) next(previous, token string) position {
 }
 
 // callsWriter reports whether a FROM clause calls a function that may write, as JDBC does for {call book(?)}.
+// A function among the columns, as in SELECT book(id) FROM orders, counts as a read, and so gets no fault of a write.
 func (r readerNames) callsWriter(sql string) bool {
 	var outer []position
 	at, previous := inExpression, ""

@@ -9,6 +9,7 @@ import (
 )
 
 // This file keeps a run from changing what all databases of its server share, such as roles and files, unless the user allows that.
+// Only the user's privileges stop the statements of a stored function, and pg_terminate_backend, which also reaches the sessions of others.
 
 // allowRemedy ends the message of each rejection that the flag lifts.
 const allowRemedy = "--allow-foreign-writes allows it"

@@ -82,6 +82,7 @@ var hasPrefix = text.Regexp(prefixPattern)
 
 // serverName returns the name that a slot of the run has at the server. A name stays if it has the run's prefix, if --setup has created
 // that slot in the clone, or if it is too long and no slot outside the clone has it.
+// Parallel runs collide at such a long name.
 func (c *Clone) serverName(slot string) string {
 	c.existing.mu.Lock()
 	defer c.existing.mu.Unlock()

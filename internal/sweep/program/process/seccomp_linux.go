@@ -39,6 +39,7 @@ var (
 )
 
 // newFilter stops each connect, and all calls of another architecture, whose numbers differ.
+// It does not see a connection that is opened with io_uring, or by a send with TCP Fast Open.
 func newFilter(guardsFiles bool) []unix.SockFilter {
 	filter := []unix.SockFilter{
 		{Code: load, K: architectureAt}, {Code: jumpIfEqual, K: architecture, Jt: 1}, stopCall,

@@ -18,6 +18,7 @@ func isolated() *syscall.SysProcAttr { return &syscall.SysProcAttr{Setpgid: true
 func existing() map[processID]bool { return nil }
 
 // readProcesses returns the living processes, as ps(1) lists them. The process group stands in for the session.
+// So on macOS, a kill can miss a daemon: a child that has left the group, and whose parent has exited.
 func readProcesses(map[processID]bool) (all []member, skipped map[processID]bool) {
 	cmd := exec.Command("ps", "-A", "-o", "pid=", "-o", "ppid=", "-o", "pgid=", "-o", "rss=", "-o", "state=", "-o", "time=", "-o", "lstart=")
 	cmd.SysProcAttr = isolated() // from Ctrl-C
