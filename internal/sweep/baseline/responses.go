@@ -16,6 +16,7 @@ import (
 )
 
 // This file decides what a response with a status below 400 confirms. It knows no word for a failure, and compares with the responses without faults.
+// So an application that responds PENDING in place of its usual status, and then loses the work, passes with only the note no-confirmation.
 
 // A usualResponse is what the responses to one request have in common in all runs without faults.
 type usualResponse struct {

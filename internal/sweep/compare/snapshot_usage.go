@@ -55,6 +55,7 @@ func (s *Snapshots) classify(h *history) {
 }
 
 // rewrites counts the changes of a row that an earlier record has changed, apart from further copies of it.
+// If no record changes or deletes a row, a second record that inserts the same row can therefore hide the loss of the first.
 func (h *history) rewrites() (n int) {
 	for _, versions := range h.rows {
 		for i := 2; i < len(versions); i++ { // version 0 is from before the input, and version 1 is the first write
@@ -164,6 +165,7 @@ func (s *Snapshots) OnlyMoves(sink, path string, direction int) bool {
 }
 
 // isSum reports whether the updates of a field add to it.
+// Any computed number that only grows counts as a sum, so only its final value is compared.
 func (h *history) isSum(path string, updates []update) bool {
 	sizes := map[float64]bool{}                          // of the steps of single records
 	rises, falls := map[string]bool{}, map[string]bool{} // by row

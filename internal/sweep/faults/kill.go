@@ -25,6 +25,7 @@ var killFault = &Fault{
 const killInFlight = "delay 500ms, kill"
 
 // killCells returns the kills of a process in a service: around its Produce requests and commits, after a Fetch, and after each call that writes.
+// The kill after a Fetch comes at the next Fetch, which usually waits for the next wave. So it finds only work that takes longer than Timers.Wave.
 func killCells(profile *trial.Profile) (all []trial.Trial, _ []trial.Untried) {
 	all = slices.Concat(profile.Trials(profile.ProduceTarget(), cell.Before, cell.Kill, killInFlight), profile.Trials(profile.ProduceTarget(), cell.After, cell.Kill, "kill"))
 	for _, t := range profile.CommitTargets() {

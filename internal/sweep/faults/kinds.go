@@ -12,6 +12,7 @@ import (
 
 // This file chooses the cells of each kind of record or request. A kind with steps of its own gets the kills and the failed calls. One with
 // the steps of an earlier kind gets only the errors, because those are what two handlers with the same calls may treat differently.
+// A pause, a rebalance, SIGTERM and bad input hit only the first records, so a sweep misses a race in a rare handler.
 
 // kindCells returns the additional cells for each kind of record in one process of a service. For an application, see thinOperation.
 func kindCells(profile *trial.Profile) (all []trial.Trial) {

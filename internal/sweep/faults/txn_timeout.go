@@ -19,6 +19,8 @@ const (
 
 // txnTimeoutFault holds a request that commits a transaction, and lets that transaction time out. The producer is fenced as after a
 // takeover, but the consumer keeps its partitions and its position.
+// A program that stores its position before it commits, as in a two-phase commit, cannot get the aborted records back.
+// It needs a long transaction.timeout.ms.
 var txnTimeoutFault = &Fault{
 	Name: faultTxnTimeout, Class: cell.ClassFailure, Needs: trial.NeedsWrite, Moment: "a transaction timed out {}", Tried: txnTimeoutTried,
 	Applies: func(profile *trial.Profile) bool { return profile.TxnEnds > 0 },

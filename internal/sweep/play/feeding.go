@@ -133,6 +133,7 @@ func (p *Player) FeedCalmly(n int) {
 
 // isResting reports whether a silent program has finished its input so far. It has not while it computes and a usual call is missing:
 // on a busy machine, a JVM may load classes for seconds at its first record.
+// If the program also computes when it is idle, a slow record looks finished. The fault may then hit that record, and the calls get other numbers.
 func (p *Player) isResting(v *stage.Snapshot, work workWatch) bool {
 	if !p.Has(pace.Rested, v) {
 		return false

@@ -12,6 +12,7 @@ import (
 // This file looks at the rows of a cell before later records can overwrite its damage.
 
 // holdsRest reports whether the rest of the input has to wait for lookForStale.
+// It never waits in a cell with a second instance, so such a cell compares only the final rows.
 func (p *Player) holdsRest() bool {
 	if p.Base.Profile.Overwritten == nil || !p.Reached() || p.script.TwoInstances {
 		return false

@@ -1,6 +1,7 @@
 // Package kinds chooses few input records or requests that together reach every handler of a program.
 //
 // A kind is a set of units that the program treats alike, as far as the runs without faults show. The package is pure: the same units give the same kinds.
+// It misses a handler that has the calls and outputs of another, and is selected by an amount or by a row in the database. No report warns of that.
 package kinds
 
 import (

@@ -7,6 +7,9 @@
 //   - The lease is a lock in any other row, as with ShedLock: UPDATE shedlock SET lock_until = $1 WHERE name = $2 AND lock_until <= $3.
 //
 // A row of a polled table waits if it lacks something that all rows have at the end of a run without faults, such as the status SENT.
+//
+// The package does not see a claim inside a stored function, or in a database without a copy, such as MongoDB.
+// Such a row counts as lost, unless its lease is only a few seconds.
 package lease
 
 import (

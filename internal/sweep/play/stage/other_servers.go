@@ -9,6 +9,7 @@ import (
 )
 
 // OtherServers returns those of all processes. Only Linux knows them.
+// It sees the connections that are open now, so a run may miss a short one.
 func (s *Stage) OtherServers() (all []otherserver.Server) {
 	own := []string{s.Kafka.Broker.HTTPAddr()}
 	for _, listener := range s.Kafka.Server.Listeners() {

@@ -10,6 +10,7 @@ import (
 )
 
 // writeTemplate replaces the file at once, because another instance may be reading it.
+// It escapes no value, because it knows no format. An XML file needs the parts of a URL that has an &.
 func (v *Variables) writeTemplate(t spec.Template, instance int) error {
 	path, content, mode := filepath.Join(v.dir, t.Name), v.Expand(t.Text, instance), os.FileMode(0o644)
 	if t.Executable {
