@@ -11,7 +11,11 @@ import org.springframework.data.jpa.repository.config.EnableJpaRepositories;
 import org.springframework.data.repository.CrudRepository;
 import org.springframework.kafka.annotation.KafkaListener;
 
-/** Writes a row of the ledger for each order. The listener catches nothing, because {@link Failures} handles every exception. */
+/**
+ * Writes a row of the ledger for each order. The listener catches nothing, because {@link Failures} handles every exception.
+ * It wraps none either, because Spring chooses the backoff again only when the class of the exception changes.
+ * Failures goes by the SQLSTATE, because even a TransientDataAccessException may be one that a record causes at every attempt.
+ */
 @SpringBootApplication
 @EnableJpaRepositories(considerNestedRepositories = true)
 public class Billing {
