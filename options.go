@@ -78,6 +78,8 @@ func Scenario(path string) Option {
 //
 // The files, at most one, are properties of a client that say how to connect, with fencepost's own credentials. See
 // docs/gateway.md. Without addresses, those of the file apply.
+//
+// Only a sweep rejects changes of the topics and groups that the cluster already has. With Run or RunT, every request reaches the cluster.
 func Upstream(addresses string, files ...string) Option {
 	return func(c *server.Config) error {
 		if len(files) > 1 {

@@ -62,6 +62,7 @@ func (b *Broker) Rebalance(group string) error { return b.server.Backend.Rebalan
 
 // WaitAssigned waits until a consumer group is stable with at least so many members, and they have all partitions of their topics.
 // If ctx ends first, the error says what is missing.
+// A member that begins at the latest offset can still miss the next records, because it looks that offset up afterwards.
 func (b *Broker) WaitAssigned(ctx context.Context, group string, members int) error {
 	if members < 1 {
 		return fmt.Errorf("invalid number of members %d: want 1 or more", members)
@@ -92,6 +93,7 @@ func (b *Broker) Transactions(ctx context.Context) ([]Transaction, error) {
 
 // AbortTransaction aborts the open transaction of a transactional id, as if it had timed out. Its producer
 // cannot commit it any more. It returns an error if there is no such transaction, or if its producer has connected directly to a real cluster.
+// A program that commits its transactions after a restart, as Flink does, loses their records by an abort.
 func (b *Broker) AbortTransaction(ctx context.Context, transactionalID string) error {
 	return b.server.Client.AbortTransaction(ctx, transactionalID)
 }

@@ -37,6 +37,10 @@ func (c *Call) Next() (kmsg.Response, error) { return c.next() }
 // f is called concurrently for different connections. It may block, and then only its connection waits. ctx ends when the client or
 // the broker closes the connection, or the request is done. A panic or t.FailNow in f closes the connection. A panic or a response of the
 // wrong type fails the test of RunT, and Close returns it.
+//
+// Never hold a mutex during [Call.Next], because a Fetch waits there. While f blocks on a Produce, the verdict is pending.
+// With the option [SASL], f gets only the login of a client until that has succeeded. In front of a real cluster, only the cluster
+// checks a login, so f's own response also reaches a client that has not logged in.
 func (b *Broker) Intercept(f func(ctx context.Context, call *Call) (kmsg.Response, error), apis ...kmsg.Key) (remove func()) {
 	apis = slices.Clone(apis)
 	wants := func(api int16) bool { return len(apis) == 0 || slices.Contains(apis, kmsg.Key(api)) }

@@ -99,11 +99,15 @@ func parseAdvertised(address string) (host string, port int32, err error) {
 
 // InMemory opens no network port. Clients connect with Broker.Dial, for example with
 // kgo.Dialer(b.Dial), and the test can run in a testing/synctest bubble.
+//
+// With several brokers, run go test -tags synctests, because the usual mutexes of franz-go stop virtual time. That time begins in
+// the year 2000, so a record with today's date gets INVALID_TIMESTAMP, unless [BrokerConfig] raises log.message.timestamp.after.max.ms.
 func InMemory() Option {
 	return func(c *server.Config) error { c.InMemory = true; return nil }
 }
 
 // Seed sets the seed of all random choices. The default is a random seed, see Broker.Seed.
+// A seed repeats a run only if the clients send their requests in the same order.
 func Seed(seed uint64) Option {
 	return func(c *server.Config) error { c.Seed = seed; return nil }
 }
@@ -137,6 +141,7 @@ func UnknownProducer(policy string) Option {
 
 // Identity names the part of a record that identifies it: "key", "value", "header=NAME", or a field of a JSON value
 // such as "field=order.id". The verdict then reports two records with the same one as duplicates.
+// A record that lacks the part is compared as a whole. So is Avro or Protobuf under "field=".
 //
 // After "TOPIC:" it applies only to that topic, as in "orders:key", and takes precedence over one for all topics. The
 // topic may be a pattern as for Ignore. Identity may be given more than once.

@@ -33,6 +33,7 @@ type Header = readback.Header
 
 // Records returns the records of a topic, sorted by partition and offset. Fault rules do not
 // apply. It returns an error if there is no such topic.
+// The records of aborted and open transactions are included.
 func (b *Broker) Records(topic string) (all []Record, err error) {
 	err = b.server.Journal.ReadBack(topic, false).Records(context.Background(), func(r *Record) error {
 		r.Key, r.Value = bytes.Clone(r.Key), bytes.Clone(r.Value)

@@ -31,6 +31,9 @@ const (
 //
 // A broker with a fault rule of its own does not get the suite's faults, and neither does a sweep. See also LeaveSuite.
 //
+// A test passes if it ends before its client retries a stored batch, unless the suite has the option [Strict]. A broker that
+// TestMain has started earlier gets only the rules, Expect, Identity, Ignore and Strict.
+//
 // RunSuite returns the exit code: that of m.Run if a test has failed, else 0 for PASSED, 1 for FAILED, 2 for an invalid option, and 3 for UNDECIDED.
 func RunSuite(m interface{ Run() int }, options ...Option) int {
 	code := runSuite(m, options)

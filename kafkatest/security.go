@@ -38,8 +38,8 @@ func TLSConfig(config *tls.Config) Option {
 // or the Certificates of the option TLSConfig. It has no client certificate.
 func (b *Broker) TLSConfig() *tls.Config { return b.server.Host.TLSConfig() }
 
-// CAFile returns the file with the CA certificate that the option TLS made, in PEM. Close removes it. CAFile
-// returns "" if the certificate is your own, and without TLS.
+// CAFile returns the file with the CA certificate that the option TLS made, in PEM. Close removes it, unless it is in
+// the folder of [DataDir]. CAFile returns "" if the certificate is your own, and without TLS.
 func (b *Broker) CAFile() string { return b.server.Host.CAFile() }
 
 // SASL makes clients authenticate as this user, or as any of several users if SASL is given more than once.

@@ -156,6 +156,7 @@ func (b *Broker) WatchFaultsAndRejections(ctx context.Context) <-chan Event {
 
 // Reset deletes all events and sets the counters of the fault rules to 0. Topics, records
 // and rules stay.
+// The next verdict is only about later records, so end open transactions first.
 func (b *Broker) Reset() {
 	b.member.beforeReset()
 	b.server.Faults.Reset()

@@ -28,9 +28,16 @@ import (
 // [kafkatest.Broker.ExpectStored] has named. A function that does not return fails its cell, and so does a run that
 // is UNDECIDED. [kafkatest.SweepAllow] accepts further outcomes.
 //
+// A cell passes if its fault is not reached. go test -run needs a cell's name from its beginning, as in
+// -run TestEveryFault/produce/after/drop, and prints ok if no cell matches.
+//
 // The default of [kafkatest.SweepDelay] is a minute, and a long outage lasts ten without [kafkatest.SweepOutage].
 //
 // With sarama, set metrics.UseNilMetrics, and run no other test with sarama at the same time. [RealTime] needs neither that nor b.Dial.
+// With kafka-go, set the writer's Transport, because kafka.NewWriter ignores the DialFunc of its dialer. With Async, WriteMessages
+// returns no error of a send, so the sweep reports missing records.
+//
+// With -race, Go 1.26 may crash in virtual time (golang/go#78156). Use Go 1.27.3 or later, or add -cpu 1.
 func Sweep(t *testing.T, produce func(ctx context.Context, b *kafkatest.Broker) error, options ...kafkatest.SweepOption) {
 	t.Helper()
 	config, times := configure(options)
