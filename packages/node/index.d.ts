@@ -194,6 +194,9 @@ type VitestArguments = [context: import('vitest').TestContext & Record<string, a
 /**
  * Returns a function for `test()` of any test runner. It runs the test with a broker that has only the topics and faults of the
  * scenario. Then the test fails unless every record was written exactly once and every fault rule fired.
+ *
+ * Tests that run at the same time have different brokers. If each row of `test.each` needs its own scenario, call the result
+ * yourself: `(topic) => withFencepost({ topics: [topic] }, async (kafka) => { ... })()`.
  */
 export function withFencepost<Context extends unknown[] = VitestArguments>(
   scenario: Options,

@@ -31,7 +31,10 @@ def _fencepost_brokers() -> Iterator[dict[Any, Fencepost]]:
 
 @pytest.fixture
 def fencepost(request: pytest.FixtureRequest, _fencepost_brokers: dict[Any, Fencepost]) -> Fencepost:
-    """A Kafka broker that has only the topics and fault rules of the marker fencepost."""
+    """A Kafka broker that has only the topics and fault rules of the marker fencepost.
+
+    Only the closest marker counts, so a test with its own gets nothing from that of its class or module.
+    """
     marker = request.node.get_closest_marker("fencepost") or pytest.mark.fencepost().mark
     scope = "test" if marker in request.node.own_markers else "class"
     scenario = dict(marker.kwargs)

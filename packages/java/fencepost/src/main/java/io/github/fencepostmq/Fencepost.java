@@ -42,6 +42,9 @@ import org.opentest4j.TestAbortedException;
  * <p>Each test begins with the topics and fault rules of its {@link Scenario}, and without the records of other tests. At its end
  * the test fails unless every record was written exactly once and every fault rule fired.
  *
+ * <p>If you need no flags, put {@code @ExtendWith(Fencepost.class)} on the class, and take the broker as a parameter of the test.
+ * Unlike with {@code @EmbeddedKafka}, a topic has one partition by default, which the flag {@code --partitions=2} changes.
+ *
  * <p>The broker ends with this process, even if this process is killed. It does not end with the test class, because Spring
  * keeps the clients of one test class for the next. Topics that are created while no test runs, as by Spring at its start, are
  * emptied and not deleted.

@@ -8,8 +8,8 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
 /**
- * What the broker has at the start of a test. The annotation of a method takes precedence over that of its class. You can also
- * put it on an annotation of your own.
+ * What the broker has at the start of a test. The annotation of a method replaces that of its class, with all its faults and
+ * topics. You can also put it on an annotation of your own.
  */
 @Documented
 @Inherited
