@@ -60,6 +60,7 @@ func (o Options) noteOnWrappedList(entries []entry) string {
 const maxFieldName = 100
 
 // adviceOnList returns the end of a note, with the command that prints the elements of a field.
+// That command needs jq 1.7, because jq 1.6 rounds numbers above 2^53, such as long ids.
 func adviceOnList(name string) string {
 	if len(name) > maxFieldName {
 		return ""

@@ -10,6 +10,7 @@ import (
 
 // The YAML parser needs time and memory that grow with the square of the nesting, of the keys of a mapping, of the
 // documents and of the values that are left out. So these limits are checked before it runs.
+// Within them, it can still need 450 MB to report a mistake near the end of a file of MaxFileSize.
 const (
 	// maxDepth is the deepest nesting of lists and mappings. A scenario has 4 levels.
 	maxDepth = 32

@@ -16,6 +16,9 @@ import (
 )
 
 // ServeHTTP serves Confluent's REST API. srfake keeps the subjects, and treats a schema as text. spelling.go adds what needs its meaning.
+//
+// The registry checks no compatibility, has no import mode, and runs no rules of data contracts. It does not serve /v1/metadata/id,
+// /subjects/SUBJECT/metadata or Apicurio's /apis/.
 func (r *Registry) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 	s := r.store
 	body, err := io.ReadAll(http.MaxBytesReader(w, req.Body, maxRequest))

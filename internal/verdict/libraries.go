@@ -13,7 +13,7 @@ type Library struct {
 	DeliveryLimit     string // gives a record up within a sweep's outage
 	RetryFirstRequest string // is needed for a retry if the first request of a connection is cut
 
-	// These are its defaults, as in docs/bugs.md#clients.
+	// These are its defaults, from its source. integration/clients/README.md has the versions.
 	RequestTimeout time.Duration // after which it stops waiting for a response
 	GivesUpAfter   time.Duration // with idempotence; 0 if it counts its retries
 }

@@ -53,6 +53,7 @@ const (
 	// NeverCommitted records are in a transaction that is still open.
 	NeverCommitted Kind = check.NeverCommitted
 	// Unconfirmed records are stored, and the client does not know.
+	// That breaks "exactly once", because the program takes the send for failed and may repeat it.
 	Unconfirmed Kind = check.Unconfirmed
 	// CommitUnconfirmed records are committed, and the client does not know.
 	CommitUnconfirmed Kind = check.CommitUnconfirmed

@@ -4,8 +4,8 @@ info:
   version: "1"
   summary: The HTTP API of a Kafka broker for tests.
   description: |
-    Verdict, events and fault rules of a running broker. There is no authentication. By default the
-    server listens on a loopback address.
+    Verdict, events and fault rules of a running broker. By default the server listens on a loopback address, and
+    asks for no credentials. On another address, a broker with --sasl wants a Kafka user's name and password as Basic authentication.
 
     Every error is JSON. These are possible for all paths: 400 for an unknown parameter, 403 for a
     request from a page of another site or to a foreign host name, 404 for an unknown path, and 405 for
@@ -692,6 +692,8 @@ paths:
         Deletes all topics, records, committed offsets, fault rules, events and expected numbers of records, and starts
         brokers that are down. Then it creates what the body says: a scenario file as YAML or JSON. Without a body the
         broker is empty. Producers and consumers may stay connected.
+        A topic that keeps its partitions and configs is only emptied, so its next record does not have offset 0. The users and ACLs
+        are those of the flags again, and the schema registry keeps its schemas.
       parameters:
         - name: when
           in: query
@@ -734,7 +736,7 @@ paths:
   /reset:
     post:
       summary: Delete all events and counters
-      description: For use between two tests. Topics, records and fault rules stay.
+      description: For use between two tests. Topics, records and fault rules stay. The next verdict is only about later records, so end open transactions first.
       responses:
         "204": {description: Done.}
   /metrics:
