@@ -24,7 +24,7 @@ registry = SchemaRegistryClient({"url": os.environ["SCHEMA_REGISTRY_URL"], "max.
 deserialize = AvroDeserializer(registry)
 serialize = AvroSerializer(registry, Path(__file__).with_name("invoice.avsc").read_text())
 
-# With the default strategy and one broker, librdkafka can hang in a transaction after a disconnect: see docs/bugs.md#clients.
+# With the default strategy and one broker, librdkafka can hang in a transaction after a disconnect: see librdkafka#5511.
 kafka = {"bootstrap.servers": os.environ["KAFKA_BOOTSTRAP_SERVERS"], "metadata.recovery.strategy": "none"}
 consumer = Consumer({**kafka, "group.id": "invoicing", "auto.offset.reset": "earliest", "enable.auto.commit": False})
 producer = Producer({**kafka, "enable.idempotence": True} if bug == "duplicates" else {**kafka, "transactional.id": "invoicing"})

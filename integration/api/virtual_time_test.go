@@ -34,7 +34,7 @@ func TestInMemoryCompression(t *testing.T) {
 	}
 }
 
-// docs/go-test.md has this difference, and its remedy.
+// Virtual time begins in the year 2000. As in Kafka, a timestamp more than an hour ahead is rejected, unless a config allows it.
 func TestTodayInVirtualTime(t *testing.T) {
 	today := time.Now()
 	for config, want := range map[string]error{

@@ -20,7 +20,8 @@ import (
 func TestDefaultProducers(t *testing.T) {
 	tier.Need(t, tier.Full)
 	t.Parallel()
-	// These clients fail a send with this error if a Produce gets no response. docs/bugs.md#clients has their reasons.
+	// These clients fail a send with this error if a Produce gets no response. kafkajs uses up its retries on the
+	// connection that does not respond, and @platformatic/kafka does not retry a request that has timed out.
 	errorAfterDrop := map[string]string{
 		"kafkajs":      "KafkaJSNumberOfRetriesExceeded",
 		"platformatic": "Request timed out",
