@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/fencepostmq/fencepost/internal/producer"
+	"github.com/fencepostmq/fencepost/internal/readback"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/fencepostmq/fencepost/internal/verdict/facts"
 )
@@ -26,16 +27,6 @@ type deletedAt struct {
 	topic     facts.Topic
 	lastEvent uint64
 }
-
-// A TransactionState is what became of the transaction of a stored batch. It is empty outside a transaction.
-type TransactionState string
-
-// The states of a transaction.
-const (
-	TransactionOpen      TransactionState = "open"
-	TransactionCommitted TransactionState = "committed"
-	TransactionAborted   TransactionState = "aborted"
-)
 
 // Inspect is Verdict, and also returns what the verdict says about each stored event.
 func (j *Journal) Inspect(ctx context.Context, q verdict.Query) (*Inspection, error) {
@@ -99,19 +90,19 @@ func MarksOn(t *verdict.Topic, attempts ...*Event) []verdict.Mark {
 }
 
 // Transaction returns the state of the transaction that the batch of an event is stored in.
-func (in *Inspection) Transaction(e *Event) TransactionState {
+func (in *Inspection) Transaction(e *Event) readback.TxnState {
 	at := facts.Partition{Topic: in.topicOf(e), Number: e.Partition}
 	switch in.log.Partitions[at].Fate(e.Result.BaseOffset) {
 	case facts.Aborted:
-		return TransactionAborted
+		return readback.TxnAborted
 	case facts.Undecided:
-		return TransactionOpen
+		return readback.TxnOpen
 	case facts.Visible:
 		if in.committers(at)[e.ProducerID] {
-			return TransactionCommitted
+			return readback.TxnCommitted
 		}
 	}
-	return ""
+	return readback.NoTxn
 }
 
 // committers returns the producers that have committed in a partition. Such a producer writes nothing outside a transaction.

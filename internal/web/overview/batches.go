@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/readback"
 	"github.com/fencepostmq/fencepost/internal/text"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/fencepostmq/fencepost/internal/verdict/journal"
@@ -28,18 +29,18 @@ type List struct {
 
 // A Row is a batch with all attempts to write it, or another request on which a fault rule fired.
 type Row struct {
-	Key          string                   `json:"key"`
-	Number       uint64                   `json:"number"` // of its first event
-	Time         time.Time                `json:"time"`
-	Name         string                   `json:"name"` // the partition, or the API
-	Records      string                   `json:"records,omitempty"`
-	Attempts     []RowAttempt             `json:"attempts"`
-	MoreAttempts int                      `json:"more_attempts"`
-	Transaction  journal.TransactionState `json:"transaction,omitempty"`
-	Remark       *Statement               `json:"remark,omitempty"` // the worst that the verdict says about its records
-	CanFeature   bool                     `json:"can_feature"`
-	Picture      *Picture                 `json:"picture,omitempty"` // of a batch
-	Rules        []string                 `json:"rules,omitempty"`   // of another request
+	Key          string            `json:"key"`
+	Number       uint64            `json:"number"` // of its first event
+	Time         time.Time         `json:"time"`
+	Name         string            `json:"name"` // the partition, or the API
+	Records      string            `json:"records,omitempty"`
+	Attempts     []RowAttempt      `json:"attempts"`
+	MoreAttempts int               `json:"more_attempts"`
+	Transaction  readback.TxnState `json:"transaction,omitempty"`
+	Remark       *Statement        `json:"remark,omitempty"` // the worst that the verdict says about its records
+	CanFeature   bool              `json:"can_feature"`
+	Picture      *Picture          `json:"picture,omitempty"` // of a batch
+	Rules        []string          `json:"rules,omitempty"`   // of another request
 }
 
 // A RowAttempt is an attempt in a few words.

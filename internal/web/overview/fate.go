@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/fencepostmq/fencepost/internal/readback"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/fencepostmq/fencepost/internal/verdict/journal"
 )
@@ -14,7 +15,7 @@ type fate struct {
 	topic       *verdict.Topic // nil if it is not judged
 	marks       []verdict.Mark // the worst first
 	isOnce      bool           // a stored record without a mark is stored once
-	transaction journal.TransactionState
+	transaction readback.TxnState
 }
 
 func (s *batches) fateOf(b batch) fate {
@@ -90,15 +91,15 @@ func (f *fate) unmarked(b batch, rejection string) Statement {
 		return Statement{waiting, "Nobody knows whether this batch is stored."}
 	case len(copiesOf(b)) == 0:
 		return Statement{plain, "This batch is not stored. " + f.silence()}
-	case f.transaction == journal.TransactionAborted:
+	case f.transaction == readback.TxnAborted:
 		return Statement{plain, "The transaction was aborted, so consumers with read_committed skip this batch."}
-	case f.transaction == journal.TransactionOpen:
+	case f.transaction == readback.TxnOpen:
 		return Statement{waiting, "The transaction is open, so consumers with read_committed wait for its end."}
 	case !f.isOnce || !isKnown:
 		return Statement{plain, "This batch is stored. " + f.silence()}
 	}
 	verb := "stored"
-	if f.transaction == journal.TransactionCommitted {
+	if f.transaction == readback.TxnCommitted {
 		verb = "committed"
 	}
 	sentence := fmt.Sprintf("%s %s is %s once, and the producer knows it.", signs[good], choose(b[0], "The record", "Each record"), verb)
@@ -132,7 +133,7 @@ func (f *fate) sentence(m verdict.Mark, b batch) string {
 		return fmt.Sprintf("%s stored %d times.", subject, m.Copies)
 	case m.Finding != "":
 		return subject + " " + problemWords[m.Finding] + "."
-	case f.transaction == journal.TransactionOpen:
+	case f.transaction == readback.TxnOpen:
 		return subject + " pending, because the transaction is open."
 	}
 	return subject + " pending, because the producer may still retry."

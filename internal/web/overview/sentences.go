@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/fencepostmq/fencepost/internal/readback"
 	"github.com/fencepostmq/fencepost/internal/text"
 	"github.com/fencepostmq/fencepost/internal/verdict/journal"
 )
@@ -128,7 +129,7 @@ func resultOf(e *journal.Event, earlier batch, f fate) Statement {
 		m, _ := f.duplicate()
 		return Statement{f.lookOf(m.Remark), "stored again"}
 	}
-	if isAccepted(e) && f.transaction != "" && f.transaction != journal.TransactionCommitted {
+	if isAccepted(e) && f.transaction != readback.NoTxn && f.transaction != readback.TxnCommitted {
 		return Statement{plain, "stored"}
 	}
 	return results[e.Result.Outcome]

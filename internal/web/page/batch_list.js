@@ -3,9 +3,9 @@ import { picture, tag } from "./batch_picture.js";
 import { $, details, el, isOpen, onAction, onRedraw, patch, plural } from "./dom.js";
 import { toggleChoice } from "./featured.js";
 import { recordsOf } from "./partition.js";
+import { TRANSACTION_LOOKS } from "./record_table.js";
 
 const MAX_NEW = 30; // events that may arrive between two loads; more are too many to read
-const TRANSACTION_LOOKS = { committed: "good", aborted: "warn", open: "retry" };
 const EMPTY = { rows: [], newer: 0, older: 0, topics: [], last_event: 0, forgotten: 0 };
 
 let list = EMPTY;

@@ -12,11 +12,12 @@ import { formatJSON } from "./json.js";
  * @property {Bytes} key
  * @property {Bytes} value
  * @property {{key: string, value: Bytes}[]} [headers]
- * @property {keyof typeof TRANSACTION_COLORS} [transaction]
+ * @property {keyof typeof TRANSACTION_LOOKS} [transaction]
  * @property {boolean} [held_back]
  */
 
-const TRANSACTION_COLORS = { committed: "good", aborted: "bad", open: "warn", unknown: "" };
+// An aborted record is not red, because a correct program aborts transactions, too.
+export const TRANSACTION_LOOKS = { committed: "good", aborted: "warn", open: "retry", unknown: "" };
 
 const PREVIEW = 200; // characters of a key or value that a closed record has, more than fit its line
 
@@ -75,7 +76,7 @@ function time(text) {
 
 /** @param {StoredRecord} r */
 const transactionOf = (r) => [
-  r.transaction ? el("span", { class: `tag ${TRANSACTION_COLORS[r.transaction]}` }, r.transaction) : el("small", {}, "none"),
+  r.transaction ? el("span", { class: `tag ${TRANSACTION_LOOKS[r.transaction]}` }, r.transaction) : el("small", {}, "none"),
   r.held_back && [" ", el("span", { class: "tag warn", title: "A consumer with read_committed gets it after the earlier open transaction has ended." }, "held back")],
 ];
 
