@@ -204,15 +204,30 @@ func (t *Topic) write(b *strings.Builder, kind Kind) {
 
 func (c *Counts) summary() string {
 	parts := []string{fmt.Sprintf("%s in %s", text.Plural(c.Records, "record", "records"), text.Plural(c.Batches, "batch", "batches"))}
-	add := func(n uint64, one, many string) {
-		if n > 0 {
-			parts = append(parts, text.Plural(n, one, many))
-		}
-	}
-	add(c.Aborted, "record aborted", "records aborted")
-	add(c.ResponsesLost, "response lost", "responses lost")
-	add(c.FalseErrors, "response replaced by an error", "responses replaced by an error")
-	add(c.Duplicates, "retry recognized", "retries recognized")
-	add(c.NotRequested, "batch sent with acks=0", "batches sent with acks=0")
+	parts = appendCount(parts, c.Aborted, "record aborted", "records aborted")
+	parts = appendCount(parts, c.ResponsesLost, "response lost", "responses lost")
+	parts = appendCount(parts, c.FalseErrors, "response replaced by an error", "responses replaced by an error")
+	parts = appendCount(parts, c.Duplicates, "retry recognized", "retries recognized")
+	parts = appendCount(parts, c.NotRequested, "batch sent with acks=0", "batches sent with acks=0")
 	return strings.Join(parts, ", ")
+}
+
+// CountsText returns all counts in words. It begins with those that a headline has.
+func CountsText(c *Counts) string {
+	parts := []string{c.summary()}
+	parts = appendCount(parts, uint64(c.Producers), "idempotent producer", "idempotent producers")
+	parts = appendCount(parts, c.OutOfOrder, "out of order", "out of order")
+	parts = appendCount(parts, c.Fenced, "fenced", "fenced")
+	parts = appendCount(parts, c.Rejected, "rejected", "rejected")
+	parts = appendCount(parts, c.NotReceived, "stopped by a fault rule", "stopped by a fault rule")
+	parts = appendCount(parts, c.Unknown, "unknown outcome", "unknown outcomes")
+	return strings.Join(parts, ", ")
+}
+
+// appendCount appends a count in words, unless it is 0.
+func appendCount(parts []string, n uint64, one, many string) []string {
+	if n == 0 {
+		return parts
+	}
+	return append(parts, text.Plural(n, one, many))
 }

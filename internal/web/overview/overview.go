@@ -58,6 +58,7 @@ type Topic struct {
 	Look     Look          `json:"look"`
 	Sign     string        `json:"sign"`
 	Headline string        `json:"headline"` // follows the name, as in the text of the verdict
+	Counts   string        `json:"counts"`   // Verdict.Counts in words
 	Problems string        `json:"problems"` // how many records have which finding
 	Passed   bool          `json:"passed"`   // it has committed records, and neither a finding nor a doubt
 	Pictures []*Picture    `json:"pictures"` // one for each finding, nil if that lists no copies
@@ -103,7 +104,7 @@ func newTopic(v *verdict.Topic, result verdict.Result, all *batches, findings in
 	h := verdict.HeadlineOf(v, result)
 	t := Topic{
 		Verdict: *v, Look: lookOf(v, h), Headline: h.Claim + h.Detail, claim: strings.ToLower(h.Claim),
-		Problems: strings.Join(problemsOf(*v), ", "), Pictures: []*Picture{},
+		Counts: verdict.CountsText(&v.Counts), Problems: strings.Join(problemsOf(*v), ", "), Pictures: []*Picture{},
 		Passed: v.State == verdict.ExactlyOnce && len(v.Doubts) == 0 && verdict.HeadlineOf(v, verdict.ResultPassed).IsKept,
 	}
 	t.Sign = signs[t.Look]

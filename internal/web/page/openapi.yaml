@@ -1078,6 +1078,7 @@ components:
               look: {$ref: "#/components/schemas/Look"}
               sign: {type: string}
               headline: {type: string, description: What follows the topic's name in the text of the verdict.}
+              counts: {type: string, description: The counts of the verdict in words.}
               problems: {type: string, description: How many records have which finding.}
               passed: {type: boolean, description: "It has committed records, and neither a finding nor a doubt."}
               pictures: {type: array, description: One for each finding., items: {oneOf: [{$ref: "#/components/schemas/Picture"}, {type: "null"}]}}

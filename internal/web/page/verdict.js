@@ -1,23 +1,11 @@
 // The verdict: a sentence on all topics, and then each topic, those with findings first.
 import { picture, tag } from "./batch_picture.js";
-import { $, button, details, el, onAction, onRedraw, patch, plural } from "./dom.js";
+import { $, button, details, el, onAction, onRedraw, patch } from "./dom.js";
 import { recordsOf } from "./partition.js";
 
 const FEW_FINDINGS = 3; // shown of each topic at first
 const MANY_FINDINGS = 100; // shown on request
 const OPEN_TOPICS = 2; // topics with findings that are open at first
-
-const COUNTS = [
-  ["records", "record"], ["batches", "batch", "batches"], ["producers", "idempotent producer"],
-  ["aborted", "record aborted", "records aborted"],
-  ["responses_lost", "response lost", "responses lost"], ["duplicates", "retry recognized", "retries recognized"],
-  ["false_errors", "response replaced by an error", "responses replaced by an error"],
-  ["not_requested", "batch with acks=0", "batches with acks=0"],
-  ["out_of_order", "out of order", "out of order"], ["fenced", "fenced", "fenced"], ["rejected", "rejected", "rejected"],
-  ["not_received", "stopped by a fault rule", "stopped by a fault rule"], ["unknown", "unknown outcome"],
-];
-
-const counts = (of) => COUNTS.filter(([key]) => of[key] > 0).map(([key, one, many]) => plural(of[key], one, many)).join(", ");
 
 let overview;
 let finalAt = 0; // when the user got the final verdict: Infinity until it has arrived, and 0 after the next event
@@ -64,7 +52,7 @@ function topicItem(topic, i, topics) {
       [el("b", {}, el("span", { "aria-hidden": "true" }, `${topic.sign} `), name), " ", el("span", { class: "fact" }, topic.headline),
         topic.problems && el("span", { class: "fact" }, `: ${topic.problems}`)],
       () => [
-        el("p", { class: "hint counts" }, counts(t.counts)),
+        el("p", { class: "hint counts" }, topic.counts),
         t.findings.length > 0 && findings(topic, i === 0),
         t.doubts.map(doubt),
         (t.notes || []).map((n) => el("p", { class: "hint" }, n)),
