@@ -412,19 +412,27 @@ func (g *classicGroup) findSubscribedTopics() []string {
 	}
 	topics := []string{}
 	for _, m := range g.members {
-		metadata := m.metadata(g.protocol)
-		if len(metadata) < 2 {
+		subscribed, ok := decodeSubscription(m.metadata(g.protocol))
+		if !ok {
 			return nil
 		}
-		// Every version begins with the fields of version 0. Like Kafka, read only
-		// those, because some clients omit fields of their version.
-		var s kmsg.ConsumerMemberMetadata
-		if err := s.ReadFrom(slices.Concat([]byte{0, 0}, metadata[2:])); err != nil {
-			return nil
-		}
-		topics = append(topics, s.Topics...)
+		topics = append(topics, subscribed...)
 	}
 	return sortedUnique(topics)
+}
+
+// decodeSubscription returns the topics in a member's metadata. ok is false if it has another format than a consumer's.
+func decodeSubscription(metadata []byte) (topics []string, ok bool) {
+	if len(metadata) < 2 {
+		return nil, false
+	}
+	// Every version begins with the fields of version 0. Like Kafka, read only
+	// those, because some clients omit fields of their version.
+	var s kmsg.ConsumerMemberMetadata
+	if err := s.ReadFrom(slices.Concat([]byte{0, 0}, metadata[2:])); err != nil {
+		return nil, false
+	}
+	return s.Topics, true
 }
 
 // isSubscribed reports whether members may be reading a topic.

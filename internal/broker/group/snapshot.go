@@ -64,9 +64,8 @@ func (c *Coordinator) Snapshot(id string) *Snapshot {
 // snapshot has no topics and partitions for a member that is no consumer, such as a worker of Kafka Connect.
 func (m *classicMember) snapshot() MemberSnapshot {
 	s := MemberSnapshot{MemberID: m.id, InstanceID: m.instanceID, ClientID: m.clientID, ClientHost: m.clientHost, Assignment: map[string][]int32{}}
-	var subscription kmsg.ConsumerMemberMetadata
-	if len(m.protocols) > 0 && subscription.ReadFrom(m.protocols[0].Metadata) == nil {
-		s.SubscribedTopics = subscription.Topics
+	if len(m.protocols) > 0 {
+		s.SubscribedTopics, _ = decodeSubscription(m.protocols[0].Metadata)
 	}
 	var assignment kmsg.ConsumerMemberAssignment
 	if assignment.ReadFrom(m.assignment) == nil {
