@@ -180,7 +180,8 @@ func (p *Player) surveyEnd(v *stage.Snapshot) {
 	}
 }
 
-// endOfWork returns when a program was done with its input. worked is its last sign of work apart from calls.
+// endOfWork returns when a program was done with its input. worked is its last sign of work, see Snapshot.Worked.
+// That covers only the calls of State.Advanced, and so no call that names no record or repeats an earlier one.
 //
 // The calls that follow without a pause are work if they come to an end. For example, a consumer without a group fetches 18 records,
 // and needs two seconds to store them on a busy machine.
