@@ -69,7 +69,7 @@ func (p *Player) awaitLateJoin(r Rebalance, group string) {
 	waited := time.Since(r.before.Taken).Round(time.Second)
 	p.Stage.Kafka.RemoveMembers([]trace.Member{member})
 	p.Note(trace.Disturbed, "the member has not joined again in %s, and is out of group %s", waited, group)
-	p.Rec.Absence = &recording.Absence{Group: group, Life: life, Assigned: v.Lives[life].Assigned, Waited: waited, Timeout: timeout}
+	p.Rec.Absence = &recording.Absence{Life: life, Assigned: v.Lives[life].Assigned, Waited: waited, Timeout: timeout}
 }
 
 // newestMember returns the last membership of a running life in a group.
@@ -87,7 +87,14 @@ func newestMember(v *stage.Snapshot, group string) (life int, _ trace.Member, ok
 // mayNeverCommit reports whether there is a reason to wait for the last commit. Otherwise a run ends without it, because it may
 // come on a slow timer.
 func (p *Player) mayNeverCommit(v *stage.Snapshot) bool {
-	return v.Unsaved() != nil || p.Rec.Absence != nil || p.hasRebalanced && p.Base.Pace.Commits
+	if v.Unsaved() != nil {
+		return true // a commit was rejected, and the client may not repeat it
+	}
+	if p.Rec.Absence != nil {
+		return true // a member is out of its group, and may not join again
+	}
+	// The program commits all its input without faults, and a rebalance may have stopped that.
+	return p.hasRebalanced && p.Base.Pace.Commits
 }
 
 // recheck is pace.Recheck for an application.

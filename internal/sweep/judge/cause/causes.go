@@ -94,16 +94,19 @@ func (e *Evidence) specificCause(special func(*Evidence) *Cause) *Cause {
 		c = special(e)
 	}
 	if lost := e.afterLostCommit(); lost != nil {
-		if c != nil && c.Note != nil { // the fault still decides whether the repeat is a note, and which
-			lost.Note = &note.Note{Name: c.Note.Name, Text: lost.Text + "; to do: " + lost.Advice}
-		}
-		return lost
+		return lost.withNoteOf(c, lost.Text+"; to do: "+lost.Advice)
 	}
 	if kept := e.keptPosition(); kept != nil {
-		if c != nil && c.Note != nil { // the fault still decides whether the repeat is a note, and which
-			kept.Note = &note.Note{Name: c.Note.Name, Text: "the program repeats work when it gets a partition back: it reads records again that are committed"}
-		}
-		return kept
+		return kept.withNoteOf(c, "the program repeats work when it gets a partition back: it reads records again that are committed")
+	}
+	return c
+}
+
+// withNoteOf gives c the note of the cause that it replaces, with another text. The fault still decides whether a repeat is a note,
+// and which. replaced may be nil.
+func (c *Cause) withNoteOf(replaced *Cause, text string) *Cause {
+	if replaced != nil && replaced.Note != nil {
+		c.Note = &note.Note{Name: replaced.Note.Name, Text: text}
 	}
 	return c
 }

@@ -8,7 +8,6 @@ import (
 
 // An Absence is a member that has not taken part in a rebalance, and that its group has lost.
 type Absence struct {
-	Group    string
 	Life     int           // an index of trace.State.Lives
 	Assigned int           // of that life, at that time
 	Waited   time.Duration // for its join
