@@ -31,10 +31,11 @@ func (c *Coordinator) expireAllLocked() {
 }
 
 func (c *Coordinator) expireLocked(id string) {
-	g, now := c.groups[id], time.Now().UnixMilli()
+	g := c.groups[id]
 	if g == nil || g.state() != Empty {
 		return
 	}
+	now := time.Now().UnixMilli()
 	for topic, partitions := range g.offsets {
 		for number, o := range partitions {
 			p := Partition{topic, number}
