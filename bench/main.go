@@ -39,6 +39,41 @@ func main() {
 	}
 }
 
+// options has the flags of the command.
+type options struct {
+	rounds                int
+	share                 int // each workload has its requests divided by this number
+	build, only, against  string
+	gateway, data, growth bool
+}
+
+func parseOptions(args []string) (o options, err error) {
+	flags := flag.NewFlagSet("bench", flag.ContinueOnError)
+	flags.IntVar(&o.rounds, "rounds", 11, "how often to measure each workload, each time with new servers")
+	flags.StringVar(&o.build, "build", "", "measure the Fencepost in this file, and build none")
+	flags.StringVar(&o.only, "only", "", "measure only the workloads with this text in their name")
+	flags.BoolVar(&o.gateway, "gateway", false, "measure a gateway against a plain TCP relay, with Fencepost behind both")
+	flags.BoolVar(&o.data, "data", false, "measure Fencepost with --data against Fencepost in memory, and against kfake with DataDir")
+	flags.BoolVar(&o.growth, "growth", false, "measure how the CPU time of some jobs grows with ten times the work")
+	short := flags.Bool("short", false, "one round with a fiftieth of the requests")
+	flags.StringVar(&o.against, "against", "", "compare with kfake, or with the Fencepost in this file, in place of the baseline")
+	if err := flags.Parse(args); err != nil {
+		return o, err
+	}
+	if o.rounds < 1 {
+		return o, fmt.Errorf("invalid -rounds %d: want 1 or more", o.rounds)
+	}
+	choosesTables := o.gateway || o.data || o.against+o.only != ""
+	if o.growth && choosesTables {
+		return o, errors.New("-growth excludes -gateway, -data, -against and -only")
+	}
+	o.share = 1
+	if *short {
+		o.rounds, o.share = 1, 50
+	}
+	return o, nil
+}
+
 func run(ctx context.Context, args []string, out io.Writer) error {
 	switch {
 	case len(args) > 0 && args[0] == baselineCommand:
@@ -46,77 +81,72 @@ func run(ctx context.Context, args []string, out io.Writer) error {
 	case len(args) > 0 && args[0] == relayArgument:
 		return runRelay(args[1], out)
 	}
-	flags := flag.NewFlagSet("bench", flag.ContinueOnError)
-	rounds := flags.Int("rounds", 11, "how often to measure each workload, each time with new servers")
-	build := flags.String("build", "", "measure the Fencepost in this file, and build none")
-	only := flags.String("only", "", "measure only the workloads with this text in their name")
-	gateway := flags.Bool("gateway", false, "measure a gateway against a plain TCP relay, with Fencepost behind both")
-	data := flags.Bool("data", false, "measure Fencepost with --data against Fencepost in memory, and against kfake with DataDir")
-	grow := flags.Bool("growth", false, "measure how the CPU time of some jobs grows with ten times the work")
-	short := flags.Bool("short", false, "one round with a fiftieth of the requests")
-	against := flags.String("against", "", "compare with kfake, or with the Fencepost in this file, in place of the baseline")
-	if err := flags.Parse(args); err != nil {
+	o, err := parseOptions(args)
+	if err != nil {
 		return err
 	}
-	if *rounds < 1 {
-		return fmt.Errorf("invalid -rounds %d: want 1 or more", *rounds)
-	}
-	share := 1
-	if *short {
-		*rounds, share = 1, 50
-	}
-	fencepost, remove, err := buildFencepost(ctx, *build)
+	fencepost, remove, err := buildFencepost(ctx, o.build)
 	if err != nil {
 		return err
 	}
 	defer remove()
-	if *grow {
-		if *gateway || *data || *against+*only != "" {
-			return errors.New("-growth excludes -gateway, -data, -against and -only")
-		}
-		printMachine(out, *rounds)
-		return printGrowth(ctx, out, fencepost, *rounds, share)
+	if o.growth {
+		printMachine(out, o.rounds)
+		return printGrowth(ctx, out, fencepost, o.rounds, o.share)
 	}
-	tables, err := chooseTables(ctx, fencepost, *against, *gateway, *data)
+	return o.printTables(ctx, out, fencepost)
+}
+
+// printTables measures and prints the tables that the flags ask for.
+func (o options) printTables(ctx context.Context, out io.Writer, fencepost []string) error {
+	tables, err := chooseTables(ctx, fencepost, o.against, o.gateway, o.data)
 	if err != nil {
 		return err
 	}
 	for i := range tables {
-		tables[i].workloads = slices.DeleteFunc(slices.Clone(tables[i].workloads), func(w workload) bool { return !strings.Contains(w.name, *only) })
+		tables[i].workloads = slices.DeleteFunc(slices.Clone(tables[i].workloads), func(w workload) bool { return !strings.Contains(w.name, o.only) })
 	}
 	tables = slices.DeleteFunc(tables, func(t table) bool { return len(t.workloads) == 0 })
-	isDefault := !*gateway && !*data && *against+*build == ""
-	hasSmallTest := isDefault && strings.Contains(smallTestName, *only) // it is built from the source, and always compared with kfake
+	isDefault := !o.gateway && !o.data && o.against+o.build == ""
+	hasSmallTest := isDefault && strings.Contains(smallTestName, o.only) // it is built from the source, and always compared with kfake
 	if len(tables) == 0 && !hasSmallTest {
-		return fmt.Errorf("no workload has %q in its name", *only)
+		return fmt.Errorf("no workload has %q in its name", o.only)
 	}
 
-	printMachine(out, *rounds)
+	printMachine(out, o.rounds)
 	for _, t := range tables {
 		fmt.Fprint(out, tableHead(t.names[0], t.names[1]))
 		for _, w := range t.workloads {
-			w.requests /= share
-			ours, baseline := make([]sample, *rounds), make([]sample, *rounds)
-			for n := range *rounds {
-				if *gateway && w.inFlight == 1 {
-					ours[n], baseline[n], err = measureAdded(ctx, w, fencepost)
-				} else {
-					ours[n], baseline[n], err = measureRound(ctx, w, t.starters, n)
-				}
-				if err != nil {
-					return fmt.Errorf("%s: %w", w.name, err)
-				}
-			}
-			for _, m := range w.metrics {
-				if *against != "" {
-					m.goal = goal{} // the goals are about the baseline
-				}
-				m.print(out, w, ours, baseline)
+			if err := o.printWorkload(ctx, out, w, t.starters, fencepost); err != nil {
+				return fmt.Errorf("%s: %w", w.name, err)
 			}
 		}
 	}
 	if hasSmallTest {
-		return printSmallTest(ctx, out, filepath.Dir(fencepost[0]), *rounds, share)
+		return printSmallTest(ctx, out, filepath.Dir(fencepost[0]), o.rounds, o.share)
+	}
+	return nil
+}
+
+// printWorkload measures all rounds of a workload, and prints a row for each metric.
+func (o options) printWorkload(ctx context.Context, out io.Writer, w workload, starters [2]starter, fencepost []string) (err error) {
+	w.requests /= o.share
+	ours, baseline := make([]sample, o.rounds), make([]sample, o.rounds)
+	for n := range o.rounds {
+		if o.gateway && w.inFlight == 1 {
+			ours[n], baseline[n], err = measureAdded(ctx, w, fencepost)
+		} else {
+			ours[n], baseline[n], err = measureRound(ctx, w, starters, n)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	for _, m := range w.metrics {
+		if o.against != "" {
+			m.goal = goal{} // the goals are about the baseline
+		}
+		m.print(out, w, ours, baseline)
 	}
 	return nil
 }
