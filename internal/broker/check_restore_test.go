@@ -14,6 +14,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/cluster"
 	"github.com/fencepostmq/fencepost/internal/datadir"
 	"github.com/fencepostmq/fencepost/internal/lists"
+	"github.com/fencepostmq/fencepost/internal/recordbatch"
 	"github.com/google/go-cmp/cmp"
 )
 
@@ -141,7 +142,7 @@ func abortedWithBatches(p *partition) []abortedTxn {
 	}
 	var offsets []int64
 	for batch := range p.log.Batches(p.log.End()) {
-		offsets = append(offsets, firstOffsetOf(batch))
+		offsets = append(offsets, recordbatch.BaseOffset(batch))
 	}
 	return lists.Filter(p.txns.aborted, func(a abortedTxn) bool { return slices.Contains(offsets, a.First) })
 }

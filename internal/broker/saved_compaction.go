@@ -3,7 +3,6 @@ package broker
 import (
 	"bytes"
 	"cmp"
-	"encoding/binary"
 	"errors"
 	"maps"
 	"slices"
@@ -17,8 +16,6 @@ import (
 
 // maxCompactionEntry is about the most bytes of batches in one entry. A kill between two entries leaves the log compacted up to an offset.
 const maxCompactionEntry = 1 << 20
-
-func firstOffsetOf(batch []byte) int64 { return int64(binary.BigEndian.Uint64(batch)) }
 
 // compactionEdits collects the entries of one compaction.
 type compactionEdits struct {
@@ -37,7 +34,7 @@ func (e *compactionEdits) add(batch, remains []byte) {
 		e.parts, e.inRun = append(e.parts, compactionPart{}), false
 	}
 	part := &e.parts[len(e.parts)-1]
-	part.last = firstOffsetOf(batch)
+	part.last = recordbatch.BaseOffset(batch)
 	switch {
 	case remains == nil && e.inRun:
 		part.Removed[len(part.Removed)-1].Last = part.last
@@ -78,7 +75,7 @@ func (r *restorer) restoreCompaction(p *partition, s *saved.Compaction) error {
 		if _, err := recordbatch.ParseHeader(batch); err != nil {
 			return errors.New("a compaction has an invalid batch")
 		}
-		c.replaced[firstOffsetOf(batch)] = batch
+		c.replaced[recordbatch.BaseOffset(batch)] = batch
 	}
 	if len(s.Emptied) > 0 {
 		p.txns.aborted = slices.DeleteFunc(p.txns.aborted, func(a abortedTxn) bool {
@@ -99,7 +96,7 @@ func (r *restorer) applyCompactions(p *partition) {
 	slices.SortFunc(c.removed, func(a, b saved.OffsetRange) int { return cmp.Compare(a.First, b.First) })
 	var kept log.Replacement
 	for batch := range p.log.Batches(p.log.End()) {
-		offset := firstOffsetOf(batch)
+		offset := recordbatch.BaseOffset(batch)
 		for len(c.removed) > 0 && c.removed[0].Last < offset {
 			c.removed = c.removed[1:]
 		}

@@ -20,7 +20,7 @@ func (h batchHeader) lastOffsetDelta() int32 {
 	return int32(binary.BigEndian.Uint32(h[recordbatch.LastOffsetDeltaOffset:]))
 }
 
-func (h batchHeader) baseOffset() int64 { return int64(binary.BigEndian.Uint64(h)) }
+func (h batchHeader) baseOffset() int64 { return recordbatch.BaseOffset(h) }
 
 func (h batchHeader) lastOffset() int64 { return h.baseOffset() + int64(h.lastOffsetDelta()) }
 

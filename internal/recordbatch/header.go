@@ -43,6 +43,9 @@ const (
 	deleteHorizonBit = 0x40 // the base timestamp is the time from which compaction removes tombstones (KIP-534)
 )
 
+// BaseOffset returns the offset of the first record of the batch at the beginning of raw.
+func BaseOffset(raw []byte) int64 { return int64(binary.BigEndian.Uint64(raw)) }
+
 // IsTransactional reports whether a batch with these attributes belongs to a transaction.
 func IsTransactional(attributes int16) bool { return attributes&transactionalBit != 0 }
 

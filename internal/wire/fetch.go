@@ -87,7 +87,7 @@ func (c *Conn) FetchedEnd(p *kmsg.FetchResponseTopicPartition) (end int64) {
 		if size < recordbatch.HeaderSize || size > int64(len(raw)) {
 			break
 		}
-		end = int64(binary.BigEndian.Uint64(raw)) + int64(binary.BigEndian.Uint32(raw[recordbatch.LastOffsetDeltaOffset:])) + 1
+		end = recordbatch.BaseOffset(raw) + int64(binary.BigEndian.Uint32(raw[recordbatch.LastOffsetDeltaOffset:])) + 1
 		raw = raw[size:]
 	}
 	return end
