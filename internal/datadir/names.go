@@ -2,13 +2,13 @@ package datadir
 
 import (
 	"bytes"
-	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
+
+	"github.com/fencepostmq/fencepost/internal/ondisk"
 )
 
 // This file tells our files from those of the user, which may have names like ours, such as 20270105.log.
@@ -65,11 +65,6 @@ func startOf(name string) ([]byte, error) {
 	return io.ReadAll(io.LimitReader(f, int64(headSize)+1))
 }
 
-func exists(name string) bool {
-	_, err := os.Lstat(name)
-	return !errors.Is(err, fs.ErrNotExist)
-}
-
 // isUnused reports whether a file is one of ours without entries, as a kill may leave it.
 func isUnused(name string) bool {
 	start, err := startOf(name)
@@ -79,7 +74,7 @@ func isUnused(name string) bool {
 
 // checkFree returns an error if a new file of this name would replace one of the user.
 func checkFree(name string) error {
-	if exists(name) && !isUnused(name) {
+	if ondisk.Exists(name) && !isUnused(name) {
 		return fmt.Errorf("%s is not a file of fencepost: move it, or name another folder", name)
 	}
 	return nil

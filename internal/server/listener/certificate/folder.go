@@ -11,6 +11,8 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+
+	"github.com/fencepostmq/fencepost/internal/ondisk"
 )
 
 // This file keeps an authority in the folder of --data, so that its clients still trust the broker after a restart.
@@ -26,9 +28,9 @@ func Files(folder string) (keyFile, caFile string) {
 func OpenAuthority(folder string) (a *Authority, err error) {
 	keyFile, caFile := Files(folder)
 	switch {
-	case exists(keyFile):
+	case ondisk.Exists(keyFile):
 		a, err = readAuthority(keyFile)
-	case exists(caFile):
+	case ondisk.Exists(caFile):
 		return nil, fmt.Errorf("%s is missing: restore it, or move %s away to get a new CA", keyFile, caFile)
 	default:
 		a, err = createAuthority(keyFile)
@@ -36,7 +38,7 @@ func OpenAuthority(folder string) (a *Authority, err error) {
 	if err != nil {
 		return nil, err
 	}
-	if !exists(caFile) {
+	if !ondisk.Exists(caFile) {
 		return a, writeAtomically(caFile, a.PEM())
 	}
 	content, err := ReadPEM(caFile)
@@ -47,12 +49,6 @@ func OpenAuthority(folder string) (a *Authority, err error) {
 		return nil, fmt.Errorf("%s is not the certificate of the CA in %s: move it away, and the broker writes it again", caFile, keyFile)
 	}
 	return a, nil
-}
-
-// exists also counts a link without a target, and a file that cannot be examined.
-func exists(path string) bool {
-	_, err := os.Lstat(path)
-	return !errors.Is(err, fs.ErrNotExist)
 }
 
 func createAuthority(keyFile string) (*Authority, error) {
