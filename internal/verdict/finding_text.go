@@ -127,6 +127,8 @@ func (p *problem) neverCommitted() (state, advice string) {
 		return "whose commit failed", "write the records again in a new transaction; if the program did that with other headers or values, --identity key finds them"
 	case open:
 		return "which is still open", advice
+	case p.txn.AbortedByHand:
+		return "which was aborted by hand", "write the records again in a new transaction"
 	}
 	return "which timed out", advice
 }

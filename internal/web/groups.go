@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/fencepostmq/fencepost/internal/admin"
 	"github.com/fencepostmq/fencepost/internal/cluster"
@@ -89,10 +90,11 @@ func (s *Server) listTransactions(w http.ResponseWriter, r *http.Request) error 
 }
 
 func (s *Server) abortTransaction(w http.ResponseWriter, r *http.Request) error {
-	id := r.PathValue("id")
+	id, asked := r.PathValue("id"), time.Now()
 	if err := s.o.Clients.AbortTransaction(r.Context(), id); err != nil {
 		return adminError("the transaction cannot be aborted", err)
 	}
+	s.o.Journal.AbortedByHand(id, asked)
 	s.o.Log.Info("transaction aborted", zap.String("transactional_id", id))
 	w.WriteHeader(http.StatusNoContent)
 	return nil

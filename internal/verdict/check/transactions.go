@@ -32,6 +32,8 @@ type Transaction struct {
 	Delayed *facts.Exchange // an EndTxn request of an earlier transaction that was still in flight, nil for none
 	Rule    string          // the first fault rule on a request that got no success in time
 
+	AbortedByHand bool // see facts.ManualAbort
+
 	batches  []*batch
 	requests []*facts.TxnRequest
 	offsets  map[facts.Input]int64
@@ -115,6 +117,19 @@ func (c *checker) findTransactions(batches []*batch) {
 		}
 	}
 	produceUntil(nil)
+	c.findManualAborts()
+}
+
+// findManualAborts marks the last transaction that had begun before each abort by hand.
+func (c *checker) findManualAborts() {
+	for _, abort := range c.ManualAborts {
+		for _, x := range slices.Backward(c.txns) {
+			if x.ID == abort.TxnID && !x.Began.After(abort.Asked) {
+				x.AbortedByHand = true
+				break
+			}
+		}
+	}
 }
 
 // join returns the transaction that a request belongs to, which may be a new one.

@@ -25,6 +25,7 @@ type History struct {
 	// NewProducers has the producer ids that were given out since the history began, without a transactional id.
 	NewProducers   map[int64]bool
 	MetadataErrors []MetadataError // the oldest first
+	ManualAborts   []ManualAbort   // the oldest first
 
 	Began      time.Time
 	Resumed    bool      // the broker began with records from before its start
@@ -36,6 +37,12 @@ type History struct {
 	// Settled is the time before which a response is final: its client does not send the records again.
 	Settled time.Time
 	// Asked is when the verdict was asked for. Records that arrived later are not pending. Zero for none.
+	Asked time.Time
+}
+
+// A ManualAbort is a user's successful request to abort the open transaction of a transactional id.
+type ManualAbort struct {
+	TxnID string
 	Asked time.Time
 }
 

@@ -181,6 +181,6 @@ func (h *history) snapshot() facts.History {
 	c := h.History
 	c.Deliveries, c.TxnRequests, c.EqualToEarlier = slices.Clip(c.Deliveries), slices.Clip(c.TxnRequests), slices.Clip(c.EqualToEarlier)
 	c.GroupEvents, c.Reset, c.Ambiguous = slices.Clip(c.GroupEvents), maps.Clone(c.Reset), maps.Clone(c.Ambiguous)
-	c.NewProducers = maps.Clone(c.NewProducers)
+	c.NewProducers, c.ManualAborts = maps.Clone(c.NewProducers), slices.Clip(c.ManualAborts)
 	return c
 }

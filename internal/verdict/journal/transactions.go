@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"time"
 
 	"github.com/fencepostmq/fencepost/internal/verdict/check"
 	"github.com/fencepostmq/fencepost/internal/verdict/facts"
@@ -135,4 +136,16 @@ func (j *Journal) recordTxnLocked(r *facts.TxnRequest, offsets *txnOffsets) {
 	default:
 		offsets.positions = nil
 	}
+}
+
+// maxManualAborts is the number of aborts by hand that the history has.
+const maxManualAborts = 1000
+
+// AbortedByHand records that a user has aborted a transaction. To the journal, that looks like a timeout otherwise.
+func (j *Journal) AbortedByHand(transactionalID string, asked time.Time) {
+	j.withLock(func() {
+		if h := &j.state.history; len(h.ManualAborts) < maxManualAborts {
+			h.ManualAborts = append(h.ManualAborts, facts.ManualAbort{TxnID: transactionalID, Asked: asked})
+		}
+	})
 }
