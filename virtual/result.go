@@ -71,6 +71,8 @@ func (r *result) problemWithoutFaults() string {
 		return r.ending()
 	case r.left != nil && r.connections > 0:
 		return leftBehind + r.left.withAdvice(adviceOnLeak)
+	case r.workload.Produces == 0 && verdict.Denial(&r.verdict) != "":
+		return "the function produced nothing: " + verdict.Denial(&r.verdict)
 	case r.workload.Produces == 0 && verdict.MissesTopic(&r.verdict):
 		return "the function produced nothing"
 	case r.workload.Produces == 0: // many clients connect only for their first batch

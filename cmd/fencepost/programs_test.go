@@ -16,6 +16,7 @@ import (
 var testPrograms = map[string]func(){
 	"producer":  func() { write(programClient(), "o-1") },
 	"idle":      func() { must(programClient().Ping(context.Background())) },
+	"careless":  func() { programClient().ProduceSync(context.Background(), kgo.StringRecord("o-1")) },
 	"resender":  resend,
 	"leaker":    leak,
 	"generator": generate,

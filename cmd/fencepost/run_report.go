@@ -117,6 +117,8 @@ func nothingStoredHint(v fencepost.Verdict, hasPassed, connected bool, faults []
 		return ""
 	case len(v.Ignored) > 0:
 		return verdict.AllIgnored
+	case verdict.Denial(&v) != "":
+		return "the program produced nothing: " + verdict.Denial(&v)
 	case verdict.MissesTopic(&v): // a note names the topic
 		return "the program connected but produced nothing"
 	case fired >= 0:

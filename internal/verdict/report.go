@@ -98,6 +98,7 @@ type Report struct {
 	resumed    bool // see Run
 
 	missingTopics []string // see NoteMissingTopics
+	denial        string   // see NoteDenial
 }
 
 // ClusterCounts is what happened to the brokers of a cluster.

@@ -1,6 +1,8 @@
 package web
 
 import (
+	"cmp"
+	"fmt"
 	"net/http"
 
 	"github.com/fencepostmq/fencepost/internal/fault"
@@ -23,7 +25,7 @@ type Suite interface {
 
 const (
 	expectNoRecords = `if the test is meant to write nothing, give a topic "records: 0", or set "expect: nothing"; see fencepost docs in-tests#tests-without-records`
-	nothingChecked  = "the test wrote no record, so nothing was checked: does it flush its producer?\n" + expectNoRecords
+	nothingChecked  = "the test wrote no record, so nothing was checked: %s\n" + expectNoRecords
 	nothingSent     = "no client has sent a request, so nothing was checked: do the clients use this broker?\n" + expectNoRecords
 )
 
@@ -39,7 +41,7 @@ func (s *Server) testVerdict(r verdict.Report, strict bool) Verdict {
 		return NewVerdict(r, c)
 	}
 	v := NewVerdict(r, Conclusion{Result: verdict.ResultPassed})
-	v.Warnings = []string{nothingChecked}
+	v.Warnings = []string{fmt.Sprintf(nothingChecked, cmp.Or(verdict.Denial(&r), "does it flush its producer?"))}
 	if !s.o.Suite.HasRequests() {
 		v.Warnings = []string{nothingSent}
 	}

@@ -1,6 +1,7 @@
 package web
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -83,7 +84,7 @@ func concludeFinal(r verdict.Report, unfired []fault.Status) Conclusion {
 	case len(r.Topics) == 0 && len(r.Ignored) > 0:
 		c.Fail(verdict.AllIgnored)
 	case lacksRecords(&r):
-		c.Fail("do the clients use this broker?")
+		c.Fail(cmp.Or(verdict.Denial(&r), "do the clients use this broker?"))
 	case c.Result == verdict.ResultPassed && !r.Stored():
 		c.Fail(verdict.NothingStored)
 	}

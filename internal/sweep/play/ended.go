@@ -1,6 +1,7 @@
 package play
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -109,7 +110,7 @@ func whyNoRecord(s *stage.Stage, v *verdict.Report) string {
 	if verdict.MissesTopic(v) {
 		return topicHint(&s.Snapshot().State)
 	}
-	return "; " + verdict.NoFlush
+	return "; " + cmp.Or(verdict.Denial(v), verdict.NoFlush)
 }
 
 // takeVerdict closes the broker, and records its verdict.

@@ -58,6 +58,7 @@ func (j *Journal) transact(ctx context.Context, req *wire.Request, fact facts.Tx
 	}
 	finish := func(d *deliveries, ctx context.Context, reply *wire.Reply) {
 		j.recordRequest(d.request, reply)
+		j.recordDenial(reply.Result)
 		d.setResponse(ctx, 1, reply)
 		code := wire.FirstError(reply.Response)
 		fact.Exchange = d.exchange(&ClientResponse{Status: d.status, Code: code}, cmp.Or(firedRules(reply.Fired), d.slowRule))
