@@ -32,7 +32,7 @@ func RunT(t TB, options ...Option) *Broker {
 		t.Fatalf("fencepost: %s", verdict.SentenceInGo(err.Error(), "kafkatest"))
 	}
 	b.member.hasT = true
-	if warning := b.server.Config.Warning(); warning != "" {
+	for _, warning := range b.server.Config.Warnings() {
 		t.Logf("fencepost: %s", verdict.SentenceInGo(warning, b.server.Config.Package))
 	}
 	t.Cleanup(func() {

@@ -18,3 +18,12 @@ func TestNothingProducedAfterDenial(t *testing.T) {
 		}
 	}
 }
+
+func TestSuperusersWithoutAuthorizer(t *testing.T) {
+	for command, want := range map[string]int{"": 1, "sweep --confine=false --list": 1, withAuthorizer: 0} {
+		got := printedBy(t, append(strings.Fields(command), "--broker-config=super.users=User:ANONYMOUS", "--", os.Args[0], "producer")...)
+		if n := strings.Count(got, "ACLs are off"); n != want {
+			t.Errorf("%q: %d warnings, want %d:\n%s", command, n, want, got)
+		}
+	}
+}

@@ -14,6 +14,7 @@ import (
 	configs "github.com/fencepostmq/fencepost/internal/broker/config"
 	"github.com/fencepostmq/fencepost/internal/project"
 	"github.com/fencepostmq/fencepost/internal/scenario"
+	"github.com/fencepostmq/fencepost/internal/server"
 	"github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/flagtable"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
@@ -230,7 +231,7 @@ func (f *sweepFlags) sweep(cmd *cobra.Command, args []string) error {
 	p := progress{w: cmd.ErrOrStderr()}
 	settings := f.allBrokerConfigs()
 	o.Secrets = append(o.Secrets, configs.Secrets(settings)...)
-	if warning := configs.Warning(settings); warning != "" { // the brokers of a sweep have no log
+	for _, warning := range (&server.Config{BrokerConfigs: settings}).Warnings() { // the brokers of a sweep have no log
 		p.show(sweep.Progress{Note: warning})
 	}
 	o.Progress, o.IsCrowded = p.show, new(process.Load).IsCrowded

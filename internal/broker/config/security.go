@@ -39,6 +39,24 @@ func splitSuperusers(value string) (principals []string) {
 // HasAuthorizer reports whether ACLs apply.
 func (s Static) HasAuthorizer() bool { return s["authorizer.class.name"] != "" }
 
+// AuthorizerWarning names the configs that have no effect because ACLs are off, or returns "".
+func (s Static) AuthorizerWarning() string {
+	if s.HasAuthorizer() {
+		return ""
+	}
+	var idle []string
+	for _, name := range []string{"super.users", "allow.everyone.if.no.acl.found"} {
+		if s[name] != "" {
+			idle = append(idle, name)
+		}
+	}
+	if idle == nil {
+		return ""
+	}
+	return "ACLs are off, so every client may do everything, in spite of " + strings.Join(idle, " and ") +
+		"; to turn them on, add the broker config authorizer.class.name=" + StandardAuthorizer
+}
+
 // Superusers returns the principals of super.users.
 func (s Static) Superusers() []string { return splitSuperusers(s["super.users"]) }
 
