@@ -103,9 +103,10 @@ func (s session) supervise(cmd *cobra.Command) error {
 	}
 	f := s.flags
 	o := f.addTo(f.program.Options)
+	shown := &progress{w: s.err}
 	o.Progress = func(p sweep.Progress) {
 		if p.Note != "" {
-			(&progress{w: s.err}).show(p)
+			shown.show(p)
 		}
 	}
 	if cmd.Flags().Changed("listen") && !strings.ContainsAny(f.listen[0], "/=") { // the runs without faults need the address, too
@@ -126,7 +127,7 @@ func (s session) supervise(cmd *cobra.Command) error {
 		return b, err
 	}, s.out, s.err)
 	if err != nil {
-		return s.startFailed(err)
+		return s.startFailed(shown.withoutNotes(err))
 	}
 	s.program = result
 	return s.judge(cmd, b, ending{programCode: result.ExitCode, cutShort: result.CutShort})

@@ -253,5 +253,5 @@ func (f *sweepFlags) sweep(cmd *cobra.Command, args []string) error {
 		q.Allow = text.ShellLine(result.RedactCommand(answerCommand(cmd.Flags(), args, q, "--allow"))...)
 		q.Forbid = text.ShellLine(result.RedactCommand(answerCommand(cmd.Flags(), args, q, "--forbid"))...)
 	}
-	return f.conclude(cmd, result, err)
+	return f.conclude(cmd, result, p.withoutNotes(err))
 }

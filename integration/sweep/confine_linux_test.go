@@ -353,6 +353,9 @@ func TestConfineByDefault(t *testing.T) {
 			if isConfined {
 				wantMatches(t, stdout+stderr, refused+address+".*--may-connect "+address, "builds the program or downloads")
 			}
+			if n := strings.Count(stderr, refused); n > 1 {
+				t.Errorf("the refusal is printed %d times:\n%s", n, stderr)
+			}
 			if isConfined && strings.Contains(line, "--save") {
 				wantMatches(t, stderr, "exited with code 1\n.*the likely cause is the refused connection to "+address)
 			}
