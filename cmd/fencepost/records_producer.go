@@ -103,21 +103,19 @@ func (f *saveFlags) awaitEnd(ctx context.Context, cmd *cobra.Command, b *fencepo
 
 // explain prints a refusal, and reports whether the producer has probably asked for Kafka.
 func (f *saveFlags) explain(cmd *cobra.Command, to process.Destination) (isBroker bool) {
-	isBroker = seemsBroker(to)
-	f.mayLackDownload = f.mayLackDownload || to.Address.IsValid() && !isBroker
+	product := otherserver.KafkaProduct
+	if !otherserver.IsUsualPort(to.Address.Port()) {
+		product, _ = otherserver.Probe(context.Background(), to.Address)
+	}
+	isBroker = product == otherserver.KafkaProduct
+	if !isBroker && confine.MayServeDownloads(to.Address, product) {
+		f.mayLackDownload = true
+	}
 	if to.File == "" {
 		f.lastRefused = to.String()
 	}
 	tell(cmd, "%s", explainRefusal(to, isBroker))
 	return isBroker
-}
-
-func seemsBroker(to process.Destination) bool {
-	if otherserver.IsUsualPort(to.Address.Port()) {
-		return true
-	}
-	product, _ := otherserver.Probe(context.Background(), to.Address)
-	return product == otherserver.KafkaProduct
 }
 
 func explainRefusal(to process.Destination, isBroker bool) string {

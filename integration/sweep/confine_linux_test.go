@@ -346,7 +346,7 @@ func TestConfineByDefault(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			_, stdout, stderr := runToEnd(t, slices.Concat([]string{"env", "-C", dir}, strings.Fields(line), []string{"--", "bash", "start"})...)
+			_, stdout, stderr := runToEnd(t, slices.Concat([]string{"env", "-C", dir, "GOPROXY=http://" + address + ",direct"}, strings.Fields(line), []string{"--", "bash", "start"})...)
 			if (calls.Load() == 0) != isConfined {
 				t.Errorf("%d calls:\n%s%s", calls.Load(), stderr, stdout)
 			}
@@ -360,6 +360,18 @@ func TestConfineByDefault(t *testing.T) {
 				wantMatches(t, stderr, "exited with code 1\n.*the likely cause is the refused connection to "+address)
 			}
 		})
+	}
+}
+
+func TestNoAdviceToBuildAfterLocalAPI(t *testing.T) {
+	tier.Need(t, tier.EndToEnd)
+	t.Parallel()
+	for _, line := range []string{"sweep", "--confine", "records orders --save new.jsonl"} {
+		address, call, _ := startStub(t)
+		command := slices.Concat([]string{"env", "-C", confinedFolder(t), "./fencepost"}, strings.Fields(line), []string{"--", "bash", "-c", call + "; exit 1"})
+		if _, _, stderr := runToEnd(t, command...); !strings.Contains(stderr, refused+address) || strings.Contains(stderr, "builds the program") {
+			t.Errorf("%s:\n%s", line, stderr)
+		}
 	}
 }
 

@@ -5,6 +5,8 @@ import (
 	"context"
 	"fmt"
 	"net/netip"
+	"net/url"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -24,6 +26,7 @@ type Refusal struct {
 	IsBroker bool
 	IsFree   bool // it is on loopback, and nothing listens there
 
+	shown       string // what otherserver.Probe has found there
 	isFatal     bool
 	isOfCommand bool          // --setup, --effects or --teardown was the first to ask
 	explained   chan struct{} // is closed when the fields above are set
@@ -97,7 +100,7 @@ func (p *Policy) explain(r *Refusal, isOwn func(process.Destination) bool) strin
 	if !isFree && isOwn(r.To) { // the run has begun to listen there since the refusal, as when --setup waits for its server
 		shown, isFree = "", true
 	}
-	r.IsFree = isFree
+	r.shown, r.IsFree = shown, isFree
 	if shown == otherserver.KafkaProduct || p.seemsBroker(c.Address, isFree) {
 		r.isFatal, r.IsBroker = true, true
 		advice := "probably another Kafka broker. Give each client the address in KAFKA_BOOTSTRAP_SERVERS, or {brokers}. "
@@ -225,9 +228,32 @@ func Texts(refusals []*Refusal) (all []string) {
 // BuildFirst is the advice for a program that has failed after a refusal for which MayBeDownload holds.
 const BuildFirst = "if the command builds the program or downloads something, as go run and mvn do, do that first"
 
-// MayBeDownload reports whether a build tool may have asked for the server. Its proxy may be on loopback.
+// MayBeDownload reports whether a build tool may have asked for the server.
 func (r *Refusal) MayBeDownload() bool {
-	return r.To.Address.IsValid() && r.Database == "" && !r.IsBroker
+	return r.Database == "" && !r.IsBroker && MayServeDownloads(r.To.Address, r.shown)
+}
+
+// MayServeDownloads reports whether a build tool may ask for an address. product is what otherserver.Probe returns for it.
+func MayServeDownloads(address netip.AddrPort, product string) bool {
+	if product == otherserver.HTTPProduct { // it is on loopback, and so most likely a service that the program calls
+		return isProxy(address)
+	}
+	return address.IsValid()
+}
+
+// isProxy reports whether a variable such as HTTPS_PROXY or GOPROXY has a URL with the port of an address on loopback.
+func isProxy(address netip.AddrPort) bool {
+	for _, variable := range os.Environ() {
+		name, value, _ := strings.Cut(variable, "=")
+		if !strings.HasSuffix(strings.ToUpper(name), "PROXY") {
+			continue
+		}
+		first, _, _ := strings.Cut(value, ",") // GOPROXY is a list
+		if u, err := url.Parse(first); err == nil && u.Port() == fmt.Sprint(address.Port()) {
+			return true
+		}
+	}
+	return false
 }
 
 // Explain puts the refusals before the error of a run without faults, because they are its most likely cause.
