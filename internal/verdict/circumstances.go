@@ -1,6 +1,7 @@
 package verdict
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -15,6 +16,29 @@ type circumstances struct {
 	outputs  []string // see outputsOf
 	faulted  bool     // a rule has fired, a broker has crashed or started again, or a leader has moved
 	hasEqual bool     // see check.Topic
+
+	others []string // the other topics with records that clients have written; only the numbers of all of them answer a doubt about input
+	hasLag bool     // a group has not committed all records of the topic
+	count  countState
+}
+
+// A countState is how the number of records in a topic compares with the expected one.
+type countState int
+
+const (
+	notCounted countState = iota // no number is expected, or records may still come
+	countFails                   // the wrong number fails the topic
+	hasCopies                    // there are more, and duplicates explain that or are allowed
+)
+
+func (t *Topic) countState() countState {
+	switch {
+	case t.hasWrongCount() && !t.surplusAllowed():
+		return countFails
+	case t.Expected != nil && t.committed > *t.Expected:
+		return hasCopies
+	}
+	return notCounted
 }
 
 // excuse reports whether a doubt leaves the result as it is. The simulation of single runs measures what each excuse lets pass.
@@ -36,33 +60,51 @@ func (c circumstances) excuse(kind DoubtKind) bool {
 const (
 	byPromise = "--expect at-least-once if duplicates are harmless"
 	byEffects = "--input with --effects, to compare what the program has done"
+	byCount   = "the wrong count, above"
+	byReading = "a check of your own that each record is stored, because a duplicate may take the place of a lost one in the count"
 )
 
 // decidedBy names the flags that answer a doubt in this run.
 func (c circumstances) decidedBy(kind DoubtKind) string {
-	either := func(answers ...string) string { return strings.Join(answers, ", or ") }
 	switch kind {
 	case DoubtUnheard:
 		return "the program's own result"
 	case DoubtBeforeRestart:
 		return byPromise
 	case DoubtAborted, DoubtUnacknowledged, DoubtGap:
-		return byRecords(c.topic)
+		return c.byOwnCount()
 	case DoubtReplaced:
-		return either(byRecords(c.topic), byIdentity(c.topic))
+		return c.byOwnCount(byIdentity(c.topic))
 	case DoubtPassed:
 		if len(c.outputs) == 0 {
 			return byEffects
 		}
-		return byRecords(c.outputs...)
+		return byRecords(c.others...)
 	case DoubtReadAgain:
 		if len(c.outputs) == 0 {
 			return either(byPromise, byEffects)
 		}
-		return either(byRecords(c.outputs...), byIdentity(c.outputs...), byPromise)
+		byNumber := byRecords(c.others...)
+		if c.hasLag {
+			byNumber += " once the group has no lag"
+		}
+		return either(byNumber, byIdentity(c.others...), byPromise)
 	}
-	return either(byRecords(c.topic), byIdentity(c.topic), byPromise)
+	return c.byOwnCount(byIdentity(c.topic), byPromise)
 }
+
+// byOwnCount answers a doubt that the number of records in its topic decides. It does not ask for a number that the user has given.
+func (c circumstances) byOwnCount(otherAnswers ...string) string {
+	switch c.count {
+	case countFails:
+		return byCount
+	case hasCopies:
+		return cmp.Or(either(otherAnswers...), byReading)
+	}
+	return either(append([]string{byRecords(c.topic)}, otherAnswers...)...)
+}
+
+func either(answers ...string) string { return strings.Join(answers, ", or ") }
 
 // byRecords leaves the number to the user, because the number of this run would approve its damage.
 func byRecords(topics ...string) string {
@@ -91,6 +133,20 @@ func outputsOf(input facts.Topic, groups map[facts.Topic][]*check.Group, log fac
 	}
 	for topic, records := range log.Visible {
 		if records > 0 && !slices.ContainsFunc(groups[topic], readsInput) {
+			names = append(names, topic.Name)
+		}
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
+// othersOf returns the topics with records, apart from the input of some groups. It is empty without a group.
+func othersOf(input facts.Topic, groups []*check.Group, log facts.Log) (names []string) {
+	if len(groups) == 0 {
+		return nil
+	}
+	for topic, records := range log.Visible {
+		if records > 0 && topic != input {
 			names = append(names, topic.Name)
 		}
 	}

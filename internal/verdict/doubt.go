@@ -99,6 +99,9 @@ func describeDoubts(found map[string]*check.Doubt, promise Promise, c circumstan
 		if d == nil || t.onlyExtra && promise == PromiseAtLeastOnce {
 			continue
 		}
+		if t.kind == DoubtGap && c.count == countFails {
+			continue // it names no record, so the wrong count says all
+		}
 		sentence := t.rest
 		if d.Ambiguous {
 			sentence = "never sent to group %q, which went past them, unless they were counted for another group with the same client id"

@@ -58,6 +58,11 @@ func CutShort(r Report, since time.Time) Report {
 		if mayGrow := t.Pending > 0 || hasLag; mayGrow && LacksRecords(*t) {
 			t.final = false // for checkDistinct
 			t.Pending = max(t.Pending, t.withdraw(func(f Finding) bool { return f.Kind == WrongCount }))
+			for i := range t.Doubts {
+				if t.Doubts[i].DecidedBy == byCount {
+					t.Doubts[i].DecidedBy = "the number of records, once none is pending"
+				}
+			}
 		}
 	})
 }

@@ -137,14 +137,18 @@ const ExpiredText = "older than the topic's retention.ms on arrival, and so due 
 
 func newTopic(run *Run, o *Observed, found *check.Topic, groups []*check.Group, outputs []string, q Query) Topic {
 	promise := cmp.Or(q.expectIn[o.Name], q.Expect)
-	c := circumstances{topic: o.Name, outputs: outputs, faulted: !run.History.FirstFault.IsZero(), hasEqual: found.HasEqual}
 	t := Topic{
 		Name: o.Name, Deleted: o.Deleted, Seed: run.Seed, Counts: o.Counts, Expected: o.Expected, Pending: found.Pending + o.InFlight,
-		Totals: map[Kind]int{}, Findings: []Finding{}, Doubts: describeDoubts(found.Doubts, promise, c),
+		Totals: map[Kind]int{}, Findings: []Finding{},
 		severalPartitions: o.SeveralPartitions, promise: promise, final: q.Final, strict: q.Strict,
 		committed: uint64(run.Log.Visible[o.Topic]), read: len(groups) > 0, finished: o.Finished,
 	}
 	t.addFindings(found, groups)
+	c := circumstances{
+		topic: o.Name, outputs: outputs, others: othersOf(o.Topic, groups, run.Log), faulted: !run.History.FirstFault.IsZero(), hasEqual: found.HasEqual,
+		hasLag: slices.ContainsFunc(groups, func(g *check.Group) bool { return g.Lag > 0 }), count: t.countState(),
+	}
+	t.Doubts = describeDoubts(found.Doubts, promise, c)
 	t.shortenProducerIDs(run.ProducerTag)
 	t.addUnstored(o.Unstored)
 	if o.UnstoredError != nil {
