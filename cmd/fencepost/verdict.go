@@ -3,8 +3,11 @@ package main
 import (
 	"net/http"
 	"net/url"
+	"slices"
+	"strings"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/fencepostmq/fencepost/internal/web"
 	"github.com/spf13/cobra"
 )
@@ -41,7 +44,7 @@ Exit codes:
 			if ordered {
 				query.Set("ordered", "true")
 			}
-			v, err := printResponse(cmd, &c, http.MethodGet, "/verdict?"+query.Encode(), nil, func(v web.Verdict) string { return v.Text })
+			v, err := printResponse(cmd, &c, http.MethodGet, "/verdict?"+query.Encode(), nil, verdictText)
 			if err != nil {
 				return err
 			}
@@ -59,4 +62,30 @@ Exit codes:
 	flags.BoolVar(&strict, "strict", false, "fail for every doubt, and for a probable duplicate")
 	flags.BoolVar(&ordered, "ordered", false, "fail if records are out of order")
 	return cmd
+}
+
+// verdictText also says where the flags go that decide a doubt, and that this command lacks. The result stays in the last line.
+func verdictText(v web.Verdict) string {
+	if v.Result != verdict.ResultUndecided {
+		return v.Text
+	}
+	var answers []string
+	for _, t := range v.Topics {
+		answers = append(answers, t.DecidedBy)
+		for _, d := range t.Doubts {
+			answers = append(answers, d.DecidedBy)
+		}
+	}
+	names := func(flag string) bool {
+		return slices.ContainsFunc(answers, func(answer string) bool { return strings.Contains(answer, flag) })
+	}
+	lastLine := strings.LastIndex(strings.TrimSuffix(v.Text, "\n"), "\n") + 1
+	report, result := v.Text[:lastLine], v.Text[lastLine:]
+	if names("--identity") {
+		report += "note: --identity is a flag of the broker: start the broker with it, and run the clients again\n"
+	}
+	if names("--input") {
+		report += "note: --input and --effects are flags of a run that starts the program: fencepost --input TOPIC=FILE --effects COMMAND -- PROGRAM\n"
+	}
+	return report + result
 }
