@@ -29,11 +29,12 @@ const maxSinks = 3
 
 // summary names the output and the mistake of a bug. If the mistake is unknown, it names the fault.
 func summary(r *result.Result, f *result.Finding) string {
-	line := harm(r, f) + inSink(f.Sink)
+	widest := r.Widest(f)
+	line := harm(r, widest) + inSink(widest.Sink)
 	if r.Requests > 0 && len(f.Names) > 0 {
 		line = f.Names[0] + ": " + line
 	}
-	others := slices.DeleteFunc(slices.Clone(f.Sinks), func(sink string) bool { return sink == f.Sink })
+	others := slices.DeleteFunc(slices.Clone(f.Sinks), func(sink string) bool { return sink == widest.Sink })
 	if len(others) > 0 {
 		line += " (with damage in " + text.JoinSome(others, maxSinks, "more output") + ")"
 	}

@@ -26,7 +26,7 @@ func heading(r *result.Result, i int) string {
 	} else if f.IsOpen {
 		label = "Undecided"
 	}
-	return label + ": " + harm(r, f) + " " + when(r, f)
+	return label + ": " + harm(r, r.Widest(f)) + " " + when(r, f)
 }
 
 // harms say what happens at the outcomes that need no number.
@@ -40,7 +40,7 @@ var harms = map[cell.Outcome]string{
 	cell.OutcomeOfKind(verdict.CommitUnconfirmed): "a commit was never confirmed",
 }
 
-func harm(r *result.Result, f *result.Finding) string {
+func harm(r *result.Result, f *result.Problem) string {
 	if f.Outcome == cell.ProgramFailed && !r.Service {
 		return "the program gave up"
 	}
@@ -78,7 +78,11 @@ func details(r *result.Result, f *result.Finding) []string {
 	if f.Reasons.BeginWithMoment() { // the heading has that
 		because = f.Reasons[1:].String()
 	}
-	lines := []string{because, f.Remarks(), after("also: ", strings.Join(text.FirstFew(f.Moments[1:], maxMoments), "; ")), after("for ", kindsOf(f))}
+	lines := []string{because, f.Remarks()}
+	if widest := r.Widest(f); widest.Sink != f.Sink {
+		lines = append(lines, "in the same run: "+widest.Text)
+	}
+	lines = append(lines, after("also: ", strings.Join(text.FirstFew(f.Moments[1:], maxMoments), "; ")), after("for ", kindsOf(f)))
 	if len(f.Sinks) > 1 {
 		lines = append(lines, fmt.Sprintf("in %d outputs: %s", len(f.Sinks), strings.Join(f.Sinks, ", ")))
 	} else if f.Sink != phrase.UserName(compare.Effects) && !strings.Contains(f.Text, f.Sink) {

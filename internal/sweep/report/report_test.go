@@ -225,3 +225,21 @@ func TestPageHasAdviceOnce(t *testing.T) {
 		t.Errorf("want the verdict, and its advice once; got it %d times", n)
 	}
 }
+
+// TestWidestLoss has a loss that shows in 3 rows of a table of totals, which explains it, and in 28 rows of another.
+func TestWidestLoss(t *testing.T) {
+	lost := func(sink string, records int, text string) result.Problem {
+		return result.Problem{Breaks: true, Problem: judge.Problem{Outcome: cell.Lost, Sink: sink, Records: records, Text: text}}
+	}
+	r := passing()
+	r.Cells = r.Cells[:1]
+	r.Cells[0].Outcome, r.Cells[0].Breaks = cell.Lost, true
+	r.Cells[0].Problems = []result.Problem{lost("levels", 3, "three items"), lost("movements", 28, "28 movements")}
+	r.Summarize()
+	got := written(t, r, Text, false)
+	for _, want := range []string{"--- Bug 1: 28 records were lost when", "lost  three items", "in the same run: 28 movements", "28 records were lost in movements (with damage in levels)"} {
+		if !strings.Contains(got, want) {
+			t.Errorf("the report lacks %q:\n%s", want, got)
+		}
+	}
+}

@@ -36,7 +36,7 @@ func question(r *result.Result) (all rows) {
 	var items []string
 	for i := range r.Findings {
 		if f := &r.Findings[i]; f.IsOpen && !f.IsBug() {
-			items = append(items, harm(r, f)+inSink(f.Sink)+" "+whenAll(r, f)+after("; ", f.Advice))
+			items = append(items, harm(r, &f.Problem)+inSink(f.Sink)+" "+whenAll(r, f)+after("; ", f.Advice))
 		}
 	}
 	for _, n := range r.Notes {

@@ -41,6 +41,18 @@ func (r *Result) Cell(f *Finding) *CellResult {
 	return &r.Cells[slices.IndexFunc(r.Cells, func(c CellResult) bool { return c.Name() == f.Cells[0] })]
 }
 
+// Widest returns the problem of a finding's first cell that has its outcome for the most records. The finding's own problem is
+// the one that explains the cause best, and may be in an output with far fewer rows, such as a table of totals.
+func (r *Result) Widest(f *Finding) *Problem {
+	widest, problems := &f.Problem, r.Cell(f).Problems
+	for i := range problems {
+		if p := &problems[i]; p.Number == f.Number && p.Outcome == f.Outcome && p.Records > widest.Records {
+			widest = p
+		}
+	}
+	return widest
+}
+
 // FindingsOf returns the bugs first. A stall and a doubt are findings, although they may break nothing.
 func FindingsOf(cells []CellResult) []Finding {
 	all := []Finding{}
