@@ -67,7 +67,7 @@ func (o *Options) plan(b *baseline.Baseline) (chosen []trial.Trial, left []trial
 		return chosen, slices.Concat(left, o.leftOut(b, all, chosen)), nil
 	}
 	if pattern, ok := o.atAnyPosition(all); ok {
-		return nil, nil, fmt.Errorf("no cell to run: the program has that fault only at another position, as after a change of its calls; sweep again without --only, or use --only %s", text.ShellWord(pattern))
+		return nil, nil, fmt.Errorf("no cell to run: the program has that fault only at another call or record, as after a fix; sweep again without --only, or use --only %s", text.ShellWord(pattern))
 	}
 	sent := fmt.Sprintf("the program sends %d Produce, %d InitProducerId, %d OffsetCommit and %d EndTxn requests", w.Produces, w.Inits, w.Commits, w.TxnEnds)
 	switch isSelected := len(o.Only)+len(o.Skip) > 0; {
@@ -87,7 +87,7 @@ func (o *Options) plan(b *baseline.Baseline) (chosen []trial.Trial, left []trial
 	for _, u := range result.MergeReasons(result.WithoutGivenFlags(b.Spec, left)) {
 		hint += "\n  not tried: " + u.Text()
 	}
-	if b.Program == spec.Application {
+	if b.Program.KeepsRunning() { // many of its cells are at no request to Kafka
 		return nil, nil, fmt.Errorf("no cell to run; --list without --only prints the cells%s", hint)
 	}
 	return nil, nil, fmt.Errorf("no cell to run: %s%s", sent, hint)

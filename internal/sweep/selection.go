@@ -125,16 +125,19 @@ func (s Selection) unmatched(plan []trial.Trial) []string {
 	})
 }
 
-// atAnyPosition returns a pattern of Only without its position, if only the position keeps it from matching. For example, a fix adds
-// a BEGIN, and the INSERT of DATABASE_URL/after/kill/1 becomes call 2.
+// atAnyPosition returns a pattern of Only without its position and record, if only those keep it from matching. For example, a fix adds
+// a BEGIN, and the INSERT of DATABASE_URL/after/kill/1 becomes call 2. Or a second delivery no longer doubles the record of kill@orders-3.
 func (s Selection) atAnyPosition(plan []trial.Trial) (pattern string, ok bool) {
 	hasCell := func(pattern string) bool {
 		return slices.ContainsFunc(plan, func(t trial.Trial) bool { return t.Matches(pattern) })
 	}
 	for _, whole := range s.Only {
-		hasPosition := strings.Count(whole, "/") == 3
-		if hasPosition && !hasCell(whole) && hasCell(path.Dir(whole)) {
-			return path.Dir(whole), true
+		wider, _, _ := strings.Cut(whole, cell.KindSign)
+		if hasPosition := strings.Count(wider, "/") == 3; hasPosition {
+			wider = path.Dir(wider)
+		}
+		if !hasCell(whole) && hasCell(wider) {
+			return wider, true
 		}
 	}
 	return "", false

@@ -122,9 +122,11 @@ func TestChangesOfFindings(t *testing.T) {
 }
 
 func TestRepeatAtAnotherCall(t *testing.T) {
-	r := sweepDesign(t, plain(design{Key: true}), only("STORE/after/kill/7"))
-	if !strings.HasSuffix(r.Error, "use --only STORE/after/kill") {
-		t.Errorf("the error is %q", r.Error)
+	for _, pattern := range []string{"STORE/after/kill/7", "STORE/after/kill@orders-3", "STORE/after/kill/1@orders-3"} {
+		r := sweepDesign(t, plain(design{Key: true}), only(pattern))
+		if !strings.HasSuffix(r.Error, "use --only STORE/after/kill") {
+			t.Errorf("the error for %s is %q", pattern, r.Error)
+		}
 	}
 }
 
