@@ -127,7 +127,12 @@ func causeOfZombie(e *cause.Evidence) *cause.Cause {
 		}
 		return c
 	case e.IsRepeat() && e.Reread && mayHaveReachedBoth(e):
-		return &cause.Cause{Text: e.Again() + ", because both instances handled the input", Mistake: cause.RepeatsWork, Reach: cause.AtThisFault, Advice: advice + e.OrAllow()}
+		c := &cause.Cause{Text: e.Again() + ", because both instances handled the input", Mistake: cause.RepeatsWork, Reach: cause.AtThisFault, Advice: advice}
+		if len(e.Base.Reference.Sinks()) > 1 {
+			c.Advice += ". Put the writes of one record into one transaction, so that they are rejected together"
+		}
+		c.Advice += e.OrAllow()
+		return c
 	case e.IsLoss() && wasWrittenBeforeResume(e):
 		return &cause.Cause{Text: e.Missing() + ", although it was written there before the paused instance went on", Mistake: cause.Overwrites, Advice: advice}
 	case !e.IsRepeat() && wasThereBeforeResume(e):
