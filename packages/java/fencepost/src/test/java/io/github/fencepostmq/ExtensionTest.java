@@ -107,6 +107,7 @@ class ExtensionTest {
           duplicated  offsets 0 and 1 hold key "o-1": sent again without idempotence after its response was lost
             caused by "disconnect after produce attempt=1 times=all"
             to do: turn on idempotence (enable.idempotence=true)
+        FAILED
         """, failure(Duplicates.class).getMessage());
   }
 
