@@ -116,7 +116,6 @@ func (f *sweepFlags) register(cmd *cobra.Command) {
 	f.commonFlags.register(flags, defaultSweepSeed, "`N`: the seed of random choices")
 	flags.Lookup("strict").Usage = "fail for doubts, probable duplicates and stalls"
 	setGroup(flags, flagtable.Cells, "delay", "seed")
-	flags.Lookup("unknown-producer").DefValue = scenario.AcceptUnknown // see package launch
 	setGroup(flags, flagtable.Reports, "output", "report")
 	setGroup(flags, flagtable.Speed, "shard")
 	setGroup(flags, flagtable.Program, "exit-on-eof")

@@ -19,7 +19,7 @@ var differences = []difference{
 	{
 		situation: "the first batch of a producer in a partition does not start at [sequence number](idempotent-producer.md) 0, for example because the producer was started before the broker. After a topic was deleted and created again, the producer may also go on with its next number",
 		kafka:     "accepted, by versions 2.5 to 4.4. In a transaction of version 2 (KIP-890), which Java's client uses since 4.0, Kafka 4.4 rejects it too",
-		ours:      "OUT_OF_ORDER_SEQUENCE_NUMBER; in a sweep, and with `--unknown-producer accept`, the same as Kafka",
+		ours:      "OUT_OF_ORDER_SEQUENCE_NUMBER; with `--unknown-producer accept` the same as Kafka. A sweep sets that in the cells in which a client gives a batch up",
 		reason:    "the producer's earlier records are not in the log, and a test must notice that; Kafka 4.5 rejects it too if the partition has never had a record",
 		where: append(
 			rejectedProduce(unknownBeginsAt0, "NONE", "OUT_OF_ORDER_SEQUENCE_NUMBER"),
