@@ -1,7 +1,10 @@
 package api
 
 import (
+	"context"
 	"fmt"
+	"net"
+	"sync"
 	"testing"
 
 	"github.com/fencepostmq/fencepost/kafkatest"
@@ -24,11 +27,36 @@ func TestFetchOfClosedConsumer(t *testing.T) {
 		if err := producer.ProduceSync(t.Context(), kgo.StringRecord(fmt.Sprint("o-", i))).FirstErr(); err != nil {
 			t.Fatal(err)
 		}
-		consumer := open(kgo.ConsumeTopics("orders"), kgo.ConsumerGroup("billing"), kgo.DisableAutoCommit())
+		var dialer awaitedDialer
+		consumer := open(kgo.ConsumeTopics("orders"), kgo.ConsumerGroup("billing"), kgo.DisableAutoCommit(), kgo.Dialer(dialer.dial))
 		if err := consumer.CommitRecords(t.Context(), consumer.PollFetches(t.Context()).Records()...); err != nil {
 			t.Fatal(err)
 		}
 		consumer.Close()
+		dialer.open.Wait()
 	}
 	b.CheckExactlyOnce(t, "orders")
 }
+
+// An awaitedDialer counts its open sockets. franz-go's Close may return while another goroutine has yet to close that of a
+// cancelled Fetch, and the broker then really sends the next record there.
+type awaitedDialer struct{ open sync.WaitGroup }
+
+func (d *awaitedDialer) dial(ctx context.Context, network, address string) (net.Conn, error) {
+	conn, err := new(net.Dialer).DialContext(ctx, network, address)
+	if err != nil {
+		return nil, err
+	}
+	d.open.Add(1)
+	return awaitedConn{conn, sync.OnceValue(func() error {
+		defer d.open.Done()
+		return conn.Close()
+	})}, nil
+}
+
+type awaitedConn struct {
+	net.Conn
+	close func() error
+}
+
+func (c awaitedConn) Close() error { return c.close() }
