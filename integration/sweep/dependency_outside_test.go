@@ -38,8 +38,9 @@ func TestDependencyOutsideClone(t *testing.T) {
 
 	t.Run("a write fails, and the error says why", func(t *testing.T) {
 		p := sweep(t, "INSERT INTO stock VALUES (1)")
-		_, failure, _ := strings.Cut(p.Stderr.String(), "even without faults")
-		if code := p.Wait(t); code != 2 || !regexp.MustCompile(`\nDATABASE_URL: a write to public.stock was rejected.* --allow-foreign-writes`).MatchString(failure) {
+		failure := p.Stderr.String()
+		reasons := regexp.MustCompile(`DATABASE_URL: a write to public.stock was rejected.* --allow-foreign-writes`).FindAllString(failure, -1)
+		if code := p.Wait(t); code != 2 || len(reasons) != 1 || !strings.Contains(failure, "even without faults") {
 			t.Errorf("exit code %d with the error %q", code, failure)
 		}
 		if after := realState(t); after != before {
