@@ -1,11 +1,16 @@
 // Package fencepost tests whether a Kafka application handles every message exactly once when something fails.
 //
-// It builds on the broker of [github.com/fencepostmq/fencepost/kafkatest], and has all names of that package. It also compiles database
-// drivers and schema libraries, so import it only for what it adds:
+// [SweepCommand] runs a [Program] in a process of its own: first without faults, and then once for each fault that fits. It also
+// kills the program, and cuts it off from its database:
 //
-//   - [SweepCommand] runs a [Program] in a process of its own: first without faults, and then once for each fault that fits. It also
-//     kills the program, and cuts it off from its database.
-//   - The options [HTTP], [Registry], [Schema], [Scenario] and [Upstream]. They mix with those of kafkatest.
+//	fencepost.SweepCommand(t, fencepost.Program{
+//		Command:      []string{"./billing"},
+//		InputFiles:   map[string]string{"orders": "orders.jsonl"},
+//		Dependencies: []string{"DATABASE_URL"},
+//	})
+//
+// The broker and most of its options are in [github.com/fencepostmq/fencepost/kafkatest]. This package compiles database drivers and
+// schema libraries, and so also has the options [HTTP], [Registry], [Schema], [Scenario] and [Upstream]. They mix with those of kafkatest.
 //
 // [github.com/fencepostmq/fencepost/virtual.Sweep] sweeps a function that produces, and does not need this package.
 // The command "fencepost docs go-test" prints the manual.

@@ -10,13 +10,14 @@ import (
 	"github.com/fencepostmq/fencepost/internal/scenario"
 	"github.com/fencepostmq/fencepost/internal/server"
 	"github.com/fencepostmq/fencepost/internal/server/realcluster"
+	"github.com/fencepostmq/fencepost/kafkatest"
 )
 
 // This file has the options that kafkatest lacks.
 
 // HTTP serves the page, the HTTP API and the metrics on an address such as
 // "127.0.0.1:9644". Without it there is no HTTP server.
-func HTTP(address string) Option {
+func HTTP(address string) kafkatest.Option {
 	return func(c *server.Config) error {
 		if _, _, err := net.SplitHostPort(address); err != nil {
 			return server.InvalidAddress(address)
@@ -29,17 +30,17 @@ func HTTP(address string) Option {
 // CommandFlags sets the flags of the command fencepost that equal the other options, for "Copy command" on the page. Leave
 // out --seed and --fault, which the broker adds, and passwords. Without this option, the command has only the seed, the
 // brokers, the topics and the fault rules.
-func CommandFlags(flags ...string) Option {
+func CommandFlags(flags ...string) kafkatest.Option {
 	return func(c *server.Config) error { c.Flags = append([]string{}, flags...); return nil }
 }
 
 // Registry serves a schema registry with Confluent's REST API on a free port of 127.0.0.1; see Broker.RegistryURL.
-func Registry() Option {
+func Registry() kafkatest.Option {
 	return optional.ChangeRegistry(func(r *optional.Registry) { r.On = true })
 }
 
 // RegistryListen is Registry on an address such as "127.0.0.1:8081".
-func RegistryListen(address string) Option {
+func RegistryListen(address string) kafkatest.Option {
 	return func(c *server.Config) error {
 		if _, _, err := net.SplitHostPort(address); err != nil {
 			return server.InvalidAddress(address)
@@ -51,19 +52,19 @@ func RegistryListen(address string) Option {
 // Schema gives the values of a topic a schema from a file: "orders=order.avsc" or "orders=order.proto:shop.Order". It is
 // registered, which implies Registry, and Broker.Write encodes JSON with it. With "orders=bare:order.proto", records do not
 // have the registry's framing.
-func Schema(spec string) Option {
+func Schema(spec string) kafkatest.Option {
 	return optional.ChangeRegistry(func(r *optional.Registry) { r.Flags.Values = append(r.Flags.Values, spec) })
 }
 
 // KeySchema is Schema for keys. In place of a file it also takes short, int, long, float or double, as in "orders=long".
-func KeySchema(spec string) Option {
+func KeySchema(spec string) kafkatest.Option {
 	return optional.ChangeRegistry(func(r *optional.Registry) { r.Flags.Keys = append(r.Flags.Keys, spec) })
 }
 
 // Scenario reads options from a YAML file: the seed, the number of brokers, topics, fault rules, what is expected, the
 // ignored topics, identities, broker and group configs, the policy for unknown producers, the Kafka version and the partitioner.
 // "expect: nothing" has no effect here.
-func Scenario(path string) Option {
+func Scenario(path string) kafkatest.Option {
 	return func(c *server.Config) error {
 		s, err := scenario.Read(path)
 		if err != nil {
@@ -80,7 +81,7 @@ func Scenario(path string) Option {
 // docs/gateway.md. Without addresses, those of the file apply.
 //
 // Only a sweep rejects changes of the topics and groups that the cluster already has. With Run or RunT, every request reaches the cluster.
-func Upstream(addresses string, files ...string) Option {
+func Upstream(addresses string, files ...string) kafkatest.Option {
 	return func(c *server.Config) error {
 		if len(files) > 1 {
 			return fmt.Errorf("invalid number of properties files %d: want one, or none", len(files))

@@ -31,6 +31,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/report"
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
 	"github.com/fencepostmq/fencepost/internal/text"
+	"github.com/fencepostmq/fencepost/kafkatest"
 )
 
 // A Program is what SweepCommand runs. Its fields are the flags of the command fencepost sweep, see docs/program.md.
@@ -95,11 +96,13 @@ type Program struct {
 
 	AllowForeignWrites bool // each run may write to data that has no copy: roles, other databases, foreign tables and dblink
 
-	Copies []string // the names of the Dependencies on Redis whose keys are always compared; with a placeholder in a URL of Redis or MySQL, it also makes the copy
+	Copies []string // the names of the Dependencies on Redis whose keys are outputs and no cache; with a placeholder in a URL of Redis or MySQL, it also makes the copy
 
-	// A program reaches only the servers of its run, which needs Linux. FENCEPOST_CONFINE=false turns that off for a machine.
+	// A program reaches only the servers of its run, and changes only its copy of Dir.
+	// That needs Linux. FENCEPOST_CONFINE=false turns that off for a machine.
 	MayConnect []string // also allow these: HOST:PORT, or the path of a unix socket
-	Unconfined bool     // let it reach any server, and change any file
+	MayWrite   []string // let it change these real folders and files, which all runs then share
+	Unconfined bool     // let it reach any server, and change any file outside its copy
 	Confine    bool     // confine it, even with FENCEPOST_CONFINE=false or Unconfined
 
 	MayChange []string // the topics, groups and transactional ids that the runs may change, although the cluster of Upstream had them before
@@ -119,7 +122,7 @@ type Program struct {
 
 // SweepCommand runs a program once for each kind of fault, and fails the test with the report if the sweep is FAILED or UNDECIDED.
 // Otherwise it logs the report. A service is fed its input, killed and started again.
-func SweepCommand(t TB, p Program, options ...SweepOption) {
+func SweepCommand(t kafkatest.TB, p Program, options ...kafkatest.SweepOption) {
 	t.Helper()
 	c := newSweepConfig(options)
 	ctx, stop := sweepContext(t)
@@ -133,10 +136,10 @@ func SweepCommand(t TB, p Program, options ...SweepOption) {
 		swept.Findings[i].Repeat = repeatInGo(swept.RepeatOf(&swept.Findings[i]))
 	}
 	if only, outage := swept.LongerOutage(); only != nil {
-		swept.TestWith = fmt.Sprintf("%s, fencepost.SweepOutage(%s)", repeatInGo(result.Repeat{Only: only}), text.GoDuration(outage))
+		swept.TestWith = fmt.Sprintf("%s, kafkatest.SweepOutage(%s)", repeatInGo(result.Repeat{Only: only}), text.GoDuration(outage))
 	}
 	if q := swept.Question; q != nil {
-		q.Allow, q.Forbid = "Allow: []string{"+quotedList(q.Values)+"} in the Program", "Forbid: []string{"+quotedList(q.Values)+"} in the Program"
+		q.Allow, q.Forbid = answersInGo(q)
 	}
 	if p.Report != "" {
 		if err := report.WriteFile(p.Report, swept); err != nil {
@@ -155,8 +158,23 @@ func SweepCommand(t TB, p Program, options ...SweepOption) {
 	}
 }
 
+// answersInGo returns the answers to an undecided sweep as fields and options.
+func answersInGo(q *result.Question) (ifRight, ifBug string) {
+	field := func(name string, values []string) []string {
+		if len(values) == 0 {
+			return nil
+		}
+		return []string{name + ": []string{" + quotedList(values) + "} in the Program"}
+	}
+	right := field("Allow", q.Values)
+	for _, pattern := range q.Ignore {
+		right = append(right, fmt.Sprintf("kafkatest.SweepBroker(kafkatest.Ignore(%q))", pattern))
+	}
+	return text.JoinAnd(right), text.JoinAnd(slices.Concat(field("Forbid", q.Values), field("Calls", q.Calls), field("Copies", q.Copies)))
+}
+
 // sweepContext ends with Ctrl-C, and shortly before go test times out. Otherwise the programs would outlive the test.
-func sweepContext(t TB) (_ context.Context, stop func()) {
+func sweepContext(t kafkatest.TB) (_ context.Context, stop func()) {
 	const cleanup = 3 * time.Second
 	signaled, restore := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	ctx, cancel := signaled, func() {}
@@ -175,7 +193,7 @@ func sweepContext(t TB) (_ context.Context, stop func()) {
 	}
 }
 
-func (p *Program) sweep(ctx context.Context, t TB, c *sweepConfig) (*result.Result, error) {
+func (p *Program) sweep(ctx context.Context, t kafkatest.TB, c *sweepConfig) (*result.Result, error) {
 	if len(p.Command)+len(p.Processes) == 0 {
 		return nil, errors.New("missing Command in the Program")
 	}
@@ -239,7 +257,7 @@ func (p *Program) values(c *sweepConfig) *flagtable.Values {
 		RequestsKeys: p.RequestsKeys, RequestsEnv: p.RequestsEnv, RequestsVars: pairs(p.RequestsVars),
 		Setup: p.Setup, Teardown: p.Teardown, Effects: p.Effects, Disturb: p.Disturb, Signal: p.Signal,
 		Dependencies: pairs(p.Dependencies), Calls: p.Calls, CallsKey: p.CallsKey, Responses: pairs(p.Responses), AllowForeignWrites: p.AllowForeignWrites, Copies: p.Copies,
-		Confine: p.Confine || !p.Unconfined, MayConnect: p.MayConnect, MayChange: slices.Concat(p.MayChange, c.MayChange),
+		Confine: p.Confine || !p.Unconfined, MayConnect: p.MayConnect, MayWrite: p.MayWrite, MayChange: slices.Concat(p.MayChange, c.MayChange),
 		Last: p.Last, GivenUp: p.GivenUp, Promises: pairs(p.Expect), Wait: p.Wait, AbortTransactions: p.AbortTransactions,
 	}
 	for i, name := range slices.Sorted(maps.Keys(p.Dependencies)) {
@@ -287,11 +305,11 @@ func (p *Program) inputs(dir string) (inputs []string, err error) {
 }
 
 // launcher returns the function that starts the broker of one run.
-func launcher(options []Option, promises []string) func(stage.Launch) (play.Broker, error) {
+func launcher(options []kafkatest.Option, promises []string) func(stage.Launch) (play.Broker, error) {
 	return func(l stage.Launch) (play.Broker, error) {
-		all := append([]Option{Seed(sweep.DefaultSeed)}, options...)
+		all := append([]kafkatest.Option{kafkatest.Seed(sweep.DefaultSeed)}, options...)
 		for _, promise := range promises {
-			all = append(all, Expect(naming.InRun(promise, l.Run)))
+			all = append(all, kafkatest.Expect(naming.InRun(promise, l.Run)))
 		}
 		b, err := l.Start(HTTP, all...)
 		if err != nil {
@@ -303,7 +321,7 @@ func launcher(options []Option, promises []string) func(stage.Launch) (play.Brok
 
 // repeatInGo returns the options of a sweep that repeats a finding.
 func repeatInGo(repeat result.Repeat) string {
-	options := "fencepost.SweepOnly(" + quotedList(repeat.Only) + ")"
+	options := "kafkatest.SweepOnly(" + quotedList(repeat.Only) + ")"
 	if forbidden := repeat.Forbid; len(forbidden) > 0 {
 		options += ", and Forbid: []string{" + quotedList(forbidden) + "} in the Program"
 	}

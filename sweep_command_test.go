@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/fencepostmq/fencepost/kafkatest"
 )
 
 // TestProgramHasEachFlag sets all fields of a Program, and checks that each flag of the table gets a value.
@@ -18,7 +20,7 @@ func TestProgramHasEachFlag(t *testing.T) {
 	for _, field := range reflect.ValueOf(&p).Elem().Fields() {
 		fill(field)
 	}
-	for _, flag := range p.values(new(newSweepConfig([]SweepOption{SweepOutage(1)}))).Flags() {
+	for _, flag := range p.values(new(newSweepConfig([]kafkatest.SweepOption{kafkatest.SweepOutage(1)}))).Flags() {
 		if reflect.ValueOf(flag.Field).Elem().IsZero() && !slices.Contains(elsewhere, flag.Name) {
 			t.Errorf("no field of Program sets --%s", flag.Name)
 		}

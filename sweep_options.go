@@ -1,16 +1,19 @@
 package fencepost
 
-import "github.com/fencepostmq/fencepost/internal/ended"
+import (
+	"github.com/fencepostmq/fencepost/internal/ended"
+	"github.com/fencepostmq/fencepost/kafkatest"
+)
 
 // DefaultSweepDelay is the default of SweepDelay in SweepCommand.
 const DefaultSweepDelay = ended.DefaultDelay
 
-type sweepConfig = ended.Settings[Option]
+type sweepConfig = ended.Settings[kafkatest.Option]
 
-func newSweepConfig(options []SweepOption) (c sweepConfig) {
+func newSweepConfig(options []kafkatest.SweepOption) (c sweepConfig) {
 	c.Delay = DefaultSweepDelay
 	for _, o := range options {
-		o(&c)
+		o(&c.Settings)
 	}
 	return c
 }

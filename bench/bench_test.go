@@ -22,7 +22,8 @@ func TestMain(m *testing.M) {
 func TestBench(t *testing.T) {
 	tier.Need(t, tier.EndToEnd)
 	smallTest := []workload{{name: smallTestName, metrics: []metric{{name: "median time, ms"}}}}
-	t.Run("against the baseline", func(t *testing.T) { checkTables(t, []string{"-short"}, workloads, smallTest) })
+	suiteSend := []workload{{name: suiteSendName, metrics: []metric{{name: "ms with franz-go's defaults"}, {name: "ms with no linger"}}}}
+	t.Run("against the baseline", func(t *testing.T) { checkTables(t, []string{"-short"}, workloads, suiteSend, smallTest) })
 	t.Run("with a data folder", func(t *testing.T) {
 		checkTables(t, []string{"-short", "-data"}, dataWorkloads(goal{}), append(dataWorkloads(goal{}), restartWorkload))
 	})

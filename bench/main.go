@@ -7,6 +7,7 @@
 //	go run ./bench            prints the first tables of bench/README.md
 //	go run ./bench -short     takes a few seconds, to see whether everything works
 //	go run ./bench -only "small test"    compares only a whole small test with kfake
+//	go run ./bench -only "in a suite"    compares only a send under --drop-acks with one without
 //	go run ./bench -against kfake    compares with kfake in place of the baseline
 //	go run ./bench -against FILE     compares with another build of Fencepost
 //	go run ./bench -data             compares --data with memory, and with kfake's DataDir
@@ -109,7 +110,8 @@ func (o options) printTables(ctx context.Context, out io.Writer, fencepost []str
 	tables = slices.DeleteFunc(tables, func(t table) bool { return len(t.workloads) == 0 })
 	isDefault := !o.gateway && !o.data && o.against+o.build == ""
 	hasSmallTest := isDefault && strings.Contains(smallTestName, o.only) // it is built from the source, and always compared with kfake
-	if len(tables) == 0 && !hasSmallTest {
+	hasSuiteSend := isDefault && strings.Contains(suiteSendName, o.only)
+	if len(tables) == 0 && !hasSmallTest && !hasSuiteSend {
 		return fmt.Errorf("no workload has %q in its name", o.only)
 	}
 
@@ -120,6 +122,11 @@ func (o options) printTables(ctx context.Context, out io.Writer, fencepost []str
 			if err := o.printWorkload(ctx, out, w, t.starters, fencepost); err != nil {
 				return fmt.Errorf("%s: %w", w.name, err)
 			}
+		}
+	}
+	if hasSuiteSend {
+		if err := printSuiteSend(ctx, out, fencepost, o.rounds, o.share); err != nil {
+			return fmt.Errorf("%s: %w", suiteSendName, err)
 		}
 	}
 	if hasSmallTest {

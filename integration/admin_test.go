@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
+	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/google/go-cmp/cmp"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -17,7 +17,7 @@ import (
 )
 
 // adminClient connects kadm to a broker.
-func adminClient(t *testing.T, b *fencepost.Broker) (context.Context, *kadm.Client) {
+func adminClient(t *testing.T, b *kafkatest.Broker) (context.Context, *kadm.Client) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), commandtest.Timeout)
 	t.Cleanup(cancel)
@@ -51,7 +51,7 @@ func topicConfig(ctx context.Context, t *testing.T, adm *kadm.Client, topic, con
 
 func TestAdminTopic(t *testing.T) {
 	t.Parallel()
-	b := fencepost.RunT(t)
+	b := kafkatest.RunT(t)
 	ctx, adm := adminClient(t, b)
 	retention := "5000"
 	made, err := adm.CreateTopic(ctx, 2, 1, map[string]*string{"retention.ms": &retention}, "orders")
@@ -95,10 +95,10 @@ func TestAdminTopic(t *testing.T) {
 
 func TestAdminFaults(t *testing.T) {
 	t.Parallel()
-	b := fencepost.RunT(t, fencepost.Topic("orders", 1), fencepost.Topic("audit", 1),
-		fencepost.Fault("error POLICY_VIOLATION before describe_configs"),
-		fencepost.Fault("error INVALID_CONFIG before incremental_alter_configs"),
-		fencepost.Fault("error INVALID_PARTITIONS before create_partitions topic=orders"))
+	b := kafkatest.RunT(t, kafkatest.Topic("orders", 1), kafkatest.Topic("audit", 1),
+		kafkatest.Fault("error POLICY_VIOLATION before describe_configs"),
+		kafkatest.Fault("error INVALID_CONFIG before incremental_alter_configs"),
+		kafkatest.Fault("error INVALID_PARTITIONS before create_partitions topic=orders"))
 	ctx, adm := adminClient(t, b)
 
 	configs, err := adm.DescribeTopicConfigs(ctx, "orders")
@@ -133,9 +133,9 @@ func TestAdminFaults(t *testing.T) {
 
 // startWithContent starts a broker with two topics, 30 records in one partition and 12 in
 // another, a group that has committed 20 records, and a group with one member.
-func startWithContent(t *testing.T) (context.Context, *kadm.Client, *fencepost.Broker) {
+func startWithContent(t *testing.T) (context.Context, *kadm.Client, *kafkatest.Broker) {
 	t.Helper()
-	b := fencepost.RunT(t, fencepost.Topic("orders", 3, "retention.ms=3600000"), fencepost.Topic("audit", 1))
+	b := kafkatest.RunT(t, kafkatest.Topic("orders", 3, "retention.ms=3600000"), kafkatest.Topic("audit", 1))
 	ctx, adm := adminClient(t, b)
 	writer := newClient(t, b, kgo.RecordPartitioner(kgo.ManualPartitioner()))
 	for partition, records := range []int{30, 12} {
@@ -163,7 +163,7 @@ func startWithContent(t *testing.T) (context.Context, *kadm.Client, *fencepost.B
 	return ctx, adm, b
 }
 
-func newClient(t *testing.T, b *fencepost.Broker, options ...kgo.Opt) *kgo.Client {
+func newClient(t *testing.T, b *kafkatest.Broker, options ...kgo.Opt) *kgo.Client {
 	t.Helper()
 	client, err := kgo.NewClient(append(options, kgo.SeedBrokers(b.Addr()))...)
 	if err != nil {
@@ -205,7 +205,7 @@ func TestKcatMetadata(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
 			kcat := commandtest.Kcat(t)
-			b := fencepost.RunT(t, fencepost.Topic("orders", 3), fencepost.Topic("audit", 1), fencepost.AutoCreate(false))
+			b := kafkatest.RunT(t, kafkatest.Topic("orders", 3), kafkatest.Topic("audit", 1), kafkatest.AutoCreate(false))
 			p := commandtest.Start(t, nil, "", kcat, append([]string{"-L", "-b", b.Addr()}, c.args...)...)
 			if code := p.Wait(t); code != 0 {
 				t.Errorf("kcat -L: exit code %d", code)

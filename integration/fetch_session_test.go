@@ -7,10 +7,10 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 	"github.com/fencepostmq/fencepost/internal/verdict"
+	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kbin"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -122,7 +122,7 @@ func (f *fetchTest) produceAndRead(topics ...string) {
 
 func TestFetchSession(t *testing.T) {
 	t.Parallel()
-	f := startFetchTest(t, startBroker(t, fencepost.Topic("t", 3), fencepost.Topic("u", 1)), "t", "u")
+	f := startFetchTest(t, startBroker(t, kafkatest.Topic("t", 3), kafkatest.Topic("u", 1)), "t", "u")
 	for range 20 {
 		f.produceAndRead("t", "u")
 	}
@@ -153,7 +153,7 @@ func TestFetchSessionFaults(t *testing.T) {
 	} {
 		t.Run(tt.fault, func(t *testing.T) {
 			t.Parallel()
-			f := startFetchTest(t, startBroker(t, fencepost.Topic("t", 3), fencepost.Topic("u", 1), fencepost.Fault(tt.fault)), "t", "u")
+			f := startFetchTest(t, startBroker(t, kafkatest.Topic("t", 3), kafkatest.Topic("u", 1), kafkatest.Fault(tt.fault)), "t", "u")
 			for range 12 {
 				f.produceAndRead("u", "t")
 			}
@@ -169,7 +169,7 @@ func TestFetchSessionFaults(t *testing.T) {
 
 func TestFetchSessionTopicRecreated(t *testing.T) {
 	t.Parallel()
-	b := startBroker(t, fencepost.Topic("t", 2), fencepost.Topic("u", 1))
+	b := startBroker(t, kafkatest.Topic("t", 2), kafkatest.Topic("u", 1))
 	f := startFetchTest(t, b, "t", "u")
 	for range 3 {
 		f.produceAndRead("t", "u")
@@ -192,7 +192,7 @@ func TestFetchSessionTopicRecreated(t *testing.T) {
 
 func TestFetchSessionForgottenPartition(t *testing.T) {
 	t.Parallel()
-	f := startFetchTest(t, startBroker(t, fencepost.Topic("t", 1), fencepost.Topic("u", 1)), "t", "u")
+	f := startFetchTest(t, startBroker(t, kafkatest.Topic("t", 1), kafkatest.Topic("u", 1)), "t", "u")
 	for range 3 {
 		f.produceAndRead("t", "u")
 		f.consumer.PauseFetchTopics("t")
@@ -208,8 +208,8 @@ func TestFetchSessionForgottenPartition(t *testing.T) {
 
 func TestFetchSessionDisconnects(t *testing.T) {
 	t.Parallel()
-	f := startFetchTest(t, startBroker(t, fencepost.Topic("t", 3),
-		fencepost.Fault("disconnect after fetch every=7 times=all"), fencepost.Fault("disconnect before fetch every=11 times=all")), "t")
+	f := startFetchTest(t, startBroker(t, kafkatest.Topic("t", 3),
+		kafkatest.Fault("disconnect after fetch every=7 times=all"), kafkatest.Fault("disconnect before fetch every=11 times=all")), "t")
 	for range 40 {
 		f.produceAndRead("t")
 	}
@@ -221,12 +221,12 @@ func TestFetchSessionDisconnects(t *testing.T) {
 // TestFetchSessionEvents matches a fault against the offset that a session has reached.
 func TestFetchSessionEvents(t *testing.T) {
 	t.Parallel()
-	f := startFetchTest(t, startBroker(t, fencepost.Topic("t", 1), fencepost.Topic("u", 1),
-		fencepost.Fault("error NOT_LEADER_OR_FOLLOWER before fetch topic=t offset=3")), "t", "u")
+	f := startFetchTest(t, startBroker(t, kafkatest.Topic("t", 1), kafkatest.Topic("u", 1),
+		kafkatest.Fault("error NOT_LEADER_OR_FOLLOWER before fetch topic=t offset=3")), "t", "u")
 	for range 3 {
 		f.produceAndRead("t", "u")
 	}
-	at := slices.IndexFunc(f.Events(), func(e fencepost.Event) bool { return e.API == "Fetch" })
+	at := slices.IndexFunc(f.Events(), func(e kafkatest.Event) bool { return e.API == "Fetch" })
 	if at < 0 || f.Events()[at].Response.Error != "NOT_LEADER_OR_FOLLOWER" {
 		t.Errorf("no Fetch with the error in the events %+v", f.Events())
 	}

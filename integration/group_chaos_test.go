@@ -16,9 +16,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
+	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -59,7 +59,7 @@ var chaosConsumerFaults = []string{
 
 // A chaosGroupTest is a broker and a consumer group whose members are killed and restarted.
 type chaosGroupTest struct {
-	*fencepost.Broker
+	*kafkatest.Broker
 	t                *testing.T
 	random           *rand.Rand
 	adminClient      *kgo.Client
@@ -81,11 +81,11 @@ type chaosProcess struct {
 
 func newChaosGroupTest(t *testing.T, seed uint64, consumerProtocol bool, faults ...string) *chaosGroupTest {
 	t.Helper()
-	options := []fencepost.Option{fencepost.Seed(seed), fencepost.Topic(chaosTopic, chaosPartitions)}
+	options := []kafkatest.Option{kafkatest.Seed(seed), kafkatest.Topic(chaosTopic, chaosPartitions)}
 	for _, f := range faults {
-		options = append(options, fencepost.Fault(f))
+		options = append(options, kafkatest.Fault(f))
 	}
-	broker, err := fencepost.Run(options...)
+	broker, err := kafkatest.Run(options...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -384,8 +384,8 @@ func TestGroupChaos(t *testing.T) {
 				t.Errorf("after all members left: %v", err)
 			}
 			// A member that is killed leaves records to be read again, so only the findings count.
-			v, err := group.Verdict(t.Context(), fencepost.Query{Topics: []string{chaosTopic}, Wait: fencepost.DefaultVerdictWait, Final: true, Expect: "at-least-once"})
-			if err != nil || v.State != fencepost.ExactlyOnce || !v.Stored() {
+			v, err := group.Verdict(t.Context(), kafkatest.Query{Topics: []string{chaosTopic}, Wait: kafkatest.DefaultVerdictWait, Final: true, Expect: "at-least-once"})
+			if err != nil || v.State != kafkatest.ExactlyOnce || !v.Stored() {
 				t.Errorf("error %v, verdict:\n%s", err, v)
 			}
 			group.checkFired()

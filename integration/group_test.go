@@ -11,7 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
@@ -20,7 +20,7 @@ const sessionTimeout = 10 * time.Second
 
 // A groupTest is a broker in virtual time, and a consumer group.
 type groupTest struct {
-	*fencepost.Broker
+	*kafkatest.Broker
 	t        testing.TB
 	balancer []kgo.Opt // of consumers that start
 	produced int       // records
@@ -29,11 +29,11 @@ type groupTest struct {
 // testGroup runs a test with a topic "orders" of four partitions.
 func testGroup(t *testing.T, balancer []kgo.Opt, faults []string, test func(g *groupTest)) {
 	synctest.Test(t, func(t *testing.T) {
-		options := []fencepost.Option{fencepost.InMemory(), fencepost.Topic("orders", 4)}
+		options := []kafkatest.Option{kafkatest.InMemory(), kafkatest.Topic("orders", 4)}
 		for _, f := range faults {
-			options = append(options, fencepost.Fault(f))
+			options = append(options, kafkatest.Fault(f))
 		}
-		test(&groupTest{Broker: fencepost.RunT(t, options...), t: t, balancer: balancer})
+		test(&groupTest{Broker: kafkatest.RunT(t, options...), t: t, balancer: balancer})
 	})
 }
 

@@ -12,10 +12,11 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/internal/server"
 	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/fencepostmq/fencepost/internal/wire"
+	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
@@ -35,21 +36,21 @@ const loseEveryAckOnce = "disconnect after produce attempt=1 times=all"
 
 // A testBroker is a broker with helpers that run clients against it.
 type testBroker struct {
-	*fencepost.Broker
+	*kafkatest.Broker
 	inMemory bool // it has no socket
 }
 
 // startBroker starts a broker whose verdicts include the order of records. The test fails if one of its
 // faults never fires.
-func startBroker(t *testing.T, options ...fencepost.Option) *testBroker {
+func startBroker(t *testing.T, options ...kafkatest.Option) *testBroker {
 	t.Helper()
-	return &testBroker{Broker: fencepost.RunT(t, append(options, fencepost.Ordered())...)}
+	return &testBroker{Broker: kafkatest.RunT(t, append(options, kafkatest.Ordered())...)}
 }
 
 // startInMemory is startBroker for a test with virtual time.
-func startInMemory(t *testing.T, options ...fencepost.Option) *testBroker {
+func startInMemory(t *testing.T, options ...kafkatest.Option) *testBroker {
 	t.Helper()
-	b := startBroker(t, append(options, fencepost.InMemory())...)
+	b := startBroker(t, append(options, kafkatest.InMemory())...)
 	b.inMemory = true
 	return b
 }
@@ -79,8 +80,8 @@ func wrapConnections(wrap func(net.Conn) net.Conn) kgo.Opt {
 // finalVerdict waits until all requests are handled, and returns the final verdict on a topic.
 func (b *testBroker) finalVerdict(t testing.TB, topic string) verdict.Topic {
 	t.Helper()
-	b.Finish(commandtest.Context(t))
-	v, err := b.Verdict(commandtest.Context(t), fencepost.Query{Topics: []string{topic}, Final: true})
+	server.Of(b).Finish(commandtest.Context(t))
+	v, err := b.Verdict(commandtest.Context(t), kafkatest.Query{Topics: []string{topic}, Final: true})
 	if err != nil {
 		t.Fatal(err)
 	}

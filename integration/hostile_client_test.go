@@ -21,10 +21,10 @@ import (
 	"time"
 
 	"github.com/dustin/go-humanize"
-	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
 	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
+	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -187,7 +187,7 @@ func TestHostileClients(t *testing.T) {
 	}
 
 	peak := peakMemory(t, broker.Cmd.Process.Pid)
-	most := hostileMemory + fencepost.MemoryOverhead() + hostileConnections*fencepost.ConnectionOverhead
+	most := hostileMemory + kafkatest.MemoryOverhead() + hostileConnections*kafkatest.ConnectionOverhead
 	t.Logf("peak memory %s, documented limit %s", humanize.IBytes(peak), humanize.IBytes(uint64(most)))
 	if peak > uint64(most) {
 		t.Errorf("peak memory is %s, want at most %s", humanize.IBytes(peak), humanize.IBytes(uint64(most)))

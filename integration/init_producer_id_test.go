@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
+	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
@@ -29,7 +29,7 @@ func TestInitProducerIDFaults(t *testing.T) {
 		for _, phase := range []string{"before", "after"} {
 			t.Run(c.action+" "+phase, inVirtualTime(func(t *testing.T) {
 				rule := fmt.Sprintf("%s %s init_producer_id", c.action, phase)
-				b := startInMemory(t, fencepost.Topic("orders", 1), fencepost.Fault(rule))
+				b := startInMemory(t, kafkatest.Topic("orders", 1), kafkatest.Fault(rule))
 				cl := b.client(t, append(append(commandtest.FastRetries(), commandtest.ShortTimeouts()...),
 					kgo.DefaultProduceTopic("orders"), kgo.RetryTimeout(20*time.Second))...)
 

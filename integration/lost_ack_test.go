@@ -7,9 +7,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/fencepostmq/fencepost/kafkatest"
 	gocmp "github.com/google/go-cmp/cmp"
 
-	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 	"github.com/fencepostmq/fencepost/internal/verdict"
@@ -22,7 +22,7 @@ func TestLostAck(t *testing.T) {
 	const rule = "disconnect after produce nth=2"
 	orders := []string{"o-1", "o-2", "o-3"}
 	start := func(t *testing.T) *testBroker {
-		return startBroker(t, fencepost.Topic("orders", 1), fencepost.Fault(rule))
+		return startBroker(t, kafkatest.Topic("orders", 1), kafkatest.Fault(rule))
 	}
 	write := func(t *testing.T, b *testBroker, options ...kgo.Opt) {
 		client := b.client(t, append(commandtest.FastRetries(), options...)...)
@@ -96,7 +96,7 @@ func TestProduceFaults(t *testing.T) {
 								tier.Need(t, tier.EndToEnd)
 							}
 							t.Parallel()
-							b := startBroker(t, fencepost.Topic("orders", partitions), fencepost.Fault(fault))
+							b := startBroker(t, kafkatest.Topic("orders", partitions), kafkatest.Fault(fault))
 							write(b, t, idempotent, tt.retrySoon)
 							b.checkPipelinedOrders(t, idempotent)
 						})

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
+	"github.com/fencepostmq/fencepost/kafkatest"
 )
 
 // TestLostBatch crashes the leader before a follower has the second of three records.
@@ -17,7 +17,7 @@ func TestLostBatch(t *testing.T) {
 		for acks, want := range map[string]int{"1": 2, "all": 3} {
 			t.Run(client+" with acks="+acks, func(t *testing.T) {
 				t.Parallel()
-				b := startBroker(t, fencepost.Brokers(3), fencepost.Topic("orders", 1), fencepost.Fault(rule))
+				b := startBroker(t, kafkatest.Brokers(3), kafkatest.Topic("orders", 1), kafkatest.Fault(rule))
 				out := b.runWriter(t, client, slices.Concat([]string{"3", "each", "acks=" + acks}, settings)...)
 				if records, err := b.Records("orders"); err != nil || len(records) != want || strings.Count(out, "acknowledged") != 3 {
 					t.Fatalf("%d records are stored (%v), want %d of 3 acknowledged ones:\n%s", len(records), err, want, out)
@@ -26,7 +26,7 @@ func TestLostBatch(t *testing.T) {
 					b.CheckExactlyOnce(t, "orders")
 					return
 				}
-				v, err := b.Verdict(t.Context(), fencepost.Query{Final: true})
+				v, err := b.Verdict(t.Context(), kafkatest.Query{Final: true})
 				if err != nil || len(v.Topics[0].Findings) != 1 {
 					t.Fatalf("want one finding (%v):\n%s", err, v)
 				}

@@ -14,9 +14,9 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
 	"github.com/fencepostmq/fencepost/internal/wire"
+	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"go.uber.org/zap"
@@ -87,7 +87,7 @@ func TestMalformedRequest(t *testing.T) {
 
 func (tt malformedRequest) test(t *testing.T) {
 	core, logs := observer.New(zapcore.DebugLevel)
-	b, err := fencepost.Run(fencepost.InMemory(), fencepost.Topic("orders", 1), fencepost.Log(zap.New(core)))
+	b, err := kafkatest.Run(kafkatest.InMemory(), kafkatest.Topic("orders", 1), kafkatest.Log(zap.New(core)))
 	if err != nil {
 		t.Fatal(err)
 	}

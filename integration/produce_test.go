@@ -11,9 +11,9 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
 	"github.com/fencepostmq/fencepost/internal/verdict"
+	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -28,7 +28,7 @@ func TestProduceFatalError(t *testing.T) {
 			t.Run(fmt.Sprintf("%s/partitions=%d", phase, partitions), func(t *testing.T) {
 				t.Parallel()
 				synctest.Test(t, func(t *testing.T) {
-					b := startInMemory(t, fencepost.Topic("orders", partitions), fencepost.Fault("error INVALID_RECORD "+phase+" produce nth=5"))
+					b := startInMemory(t, kafkatest.Topic("orders", partitions), kafkatest.Fault("error INVALID_RECORD "+phase+" produce nth=5"))
 					client := b.client(t, commandtest.FastRetries()...)
 					failed := produce(t, client, "orders", upTo(pipelinedOrders))
 					if v := b.finalVerdict(t, "orders"); v.Totals[kind] == 0 || len(v.Totals) != 1 {
@@ -104,9 +104,9 @@ func TestProduceLargeBatches(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			options := []fencepost.Option{fencepost.Topic("large", int(c.partitions))}
+			options := []kafkatest.Option{kafkatest.Topic("large", int(c.partitions))}
 			for _, f := range c.faults {
-				options = append(options, fencepost.Fault(f))
+				options = append(options, kafkatest.Fault(f))
 			}
 			b := startBroker(t, options...)
 			client := b.client(t, append(append(commandtest.FastRetries(), kgo.ProducerBatchCompression(kgo.NoCompression()), kgo.ProducerBatchMaxBytes(512<<10)), c.options...)...)
@@ -149,7 +149,7 @@ func TestProduceResponseIsFlushed(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				b, err := fencepost.Run(fencepost.InMemory(), fencepost.Topic("orders", 1), fencepost.Fault("delay 30s before produce nth=2"))
+				b, err := kafkatest.Run(kafkatest.InMemory(), kafkatest.Topic("orders", 1), kafkatest.Fault("delay 30s before produce nth=2"))
 				if err != nil {
 					t.Fatal(err)
 				}

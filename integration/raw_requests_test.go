@@ -6,8 +6,8 @@ import (
 	"net"
 	"testing"
 
-	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
+	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -39,7 +39,7 @@ func produceRequest(topic string, batches ...[]byte) []byte {
 }
 
 // connect opens a connection to a broker in memory.
-func connect(t *testing.T, b *fencepost.Broker) net.Conn {
+func connect(t *testing.T, b *kafkatest.Broker) net.Conn {
 	t.Helper()
 	conn, err := b.Dial(t.Context(), "", "")
 	if err != nil {

@@ -7,9 +7,9 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
 	"github.com/fencepostmq/fencepost/internal/verdict"
+	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
@@ -104,22 +104,22 @@ func (b *testBroker) committedKeys(t *testing.T, topic string) string {
 // final verdict with what the test expects.
 func (b *testBroker) checkLogAndVerdict(t *testing.T, log string, findings ...string) {
 	t.Helper()
-	b.checkLogAndState(t, log, fencepost.ExactlyOnce, findings)
+	b.checkLogAndState(t, log, kafkatest.ExactlyOnce, findings)
 }
 
 // checkLogAndDoubt is checkLogAndVerdict for a run that is undecided if it has no findings.
 func (b *testBroker) checkLogAndDoubt(t *testing.T, log string, findings ...string) {
 	t.Helper()
-	b.checkLogAndState(t, log, fencepost.Undecided, findings)
+	b.checkLogAndState(t, log, kafkatest.Undecided, findings)
 }
 
 // checkLogAndState wants a state unless there are findings.
 func (b *testBroker) checkLogAndState(t *testing.T, log string, state verdict.State, findings []string) {
 	t.Helper()
 	if slices.ContainsFunc(findings, func(f string) bool { return !strings.HasPrefix(f, string(verdict.ProbablyDuplicated)) }) {
-		state = fencepost.NotExactlyOnce
+		state = kafkatest.NotExactlyOnce
 	} else if len(findings) > 0 {
-		state = fencepost.Undecided
+		state = kafkatest.Undecided
 	}
 	v := b.finalVerdict(t, "orders")
 	if got := b.committedKeys(t, "orders"); got != log {

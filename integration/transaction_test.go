@@ -5,9 +5,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
 	"github.com/fencepostmq/fencepost/internal/verdict"
+	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kversion"
 )
@@ -26,9 +26,9 @@ func TestTransactionalCopy(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			options := []fencepost.Option{fencepost.Topic("originals", 2), fencepost.Topic("copies", 2), fencepost.Identity("key")}
+			options := []kafkatest.Option{kafkatest.Topic("originals", 2), kafkatest.Topic("copies", 2), kafkatest.Identity("key")}
 			if rule != "" {
-				options = append(options, fencepost.Fault(rule))
+				options = append(options, kafkatest.Fault(rule))
 			}
 			b := startBroker(t, options...)
 			producer := b.client(t, commandtest.FastRetries()...)

@@ -7,10 +7,10 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 	"github.com/fencepostmq/fencepost/internal/verdict"
+	"github.com/fencepostmq/fencepost/kafkatest"
 )
 
 // matrixOrders is how many orders each client of TestVerdictFaultMatrix writes.
@@ -45,7 +45,7 @@ func TestVerdictFaultMatrix(t *testing.T) {
 								tier.Need(t, tier.Full)
 							}
 							t.Parallel()
-							b := startBroker(t, fencepost.Topic("orders", 1), fencepost.Fault(fault))
+							b := startBroker(t, kafkatest.Topic("orders", 1), kafkatest.Fault(fault))
 							b.compareVerdict(t, b.runWriter(t, c.client, append([]string{fmt.Sprint(matrixOrders), "each"}, strings.Fields(settings)...)...))
 						})
 					}

@@ -24,6 +24,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 	"github.com/fencepostmq/fencepost/internal/verdict"
+	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -41,7 +42,7 @@ func TestVerdictWhileRetrying(t *testing.T) {
 					tier.Need(t, tier.Full)
 				}
 				t.Parallel()
-				b := startBroker(t, fencepost.Topic("orders", 3), fencepost.HTTP("127.0.0.1:0"), fencepost.Fault(loseEveryAckOnce))
+				b := startBroker(t, kafkatest.Topic("orders", 3), fencepost.HTTP("127.0.0.1:0"), kafkatest.Fault(loseEveryAckOnce))
 				ended := b.writeInBackground(t, client, orders, pace)
 				var asking sync.WaitGroup
 				for name, ask := range map[string]func(*testing.T) (wrong bool, text string){
@@ -64,7 +65,7 @@ func TestVerdictWhileRetrying(t *testing.T) {
 				}
 				asking.Wait()
 				<-ended
-				if v := b.finalVerdict(t, "orders"); v.State != fencepost.ExactlyOnce || fmt.Sprint(v.Counts.Records) != orders {
+				if v := b.finalVerdict(t, "orders"); v.State != kafkatest.ExactlyOnce || fmt.Sprint(v.Counts.Records) != orders {
 					t.Errorf("%s orders were written: %s", orders, v)
 				}
 			})
@@ -73,8 +74,8 @@ func TestVerdictWhileRetrying(t *testing.T) {
 }
 
 func (b *testBroker) verdictInGo(t *testing.T) (wrong bool, text string) {
-	v, err := b.Verdict(t.Context(), fencepost.Query{})
-	return err != nil || v.State == fencepost.NotExactlyOnce, fmt.Sprint(err, v)
+	v, err := b.Verdict(t.Context(), kafkatest.Query{})
+	return err != nil || v.State == kafkatest.NotExactlyOnce, fmt.Sprint(err, v)
 }
 
 func (b *testBroker) verdictOverHTTP(*testing.T) (wrong bool, text string) {
@@ -83,9 +84,9 @@ func (b *testBroker) verdictOverHTTP(*testing.T) (wrong bool, text string) {
 		return true, err.Error()
 	}
 	defer resp.Body.Close()
-	var v fencepost.Verdict
+	var v kafkatest.Verdict
 	err = json.NewDecoder(resp.Body).Decode(&v)
-	return err != nil || v.State == fencepost.NotExactlyOnce, fmt.Sprint(err, v)
+	return err != nil || v.State == kafkatest.NotExactlyOnce, fmt.Sprint(err, v)
 }
 
 func (b *testBroker) verdictFromCommand(t *testing.T) (wrong bool, text string) {
@@ -165,9 +166,9 @@ func TestVerdictNetworkLosesResponse(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
-			options := []fencepost.Option{fencepost.Topic("orders", 1)}
+			options := []kafkatest.Option{kafkatest.Topic("orders", 1)}
 			if tt.fault != "" {
-				options = append(options, fencepost.Fault(tt.fault))
+				options = append(options, kafkatest.Fault(tt.fault))
 			}
 			b := startBroker(t, options...)
 			var state atomic.Int32
@@ -190,14 +191,14 @@ func TestVerdictDelayedRequest(t *testing.T) {
 	t.Parallel()
 	for _, phase := range []string{"before", "after"} {
 		t.Run(phase, inVirtualTime(func(t *testing.T) {
-			b := startInMemory(t, fencepost.Topic("orders", 1), fencepost.Fault("delay 1h "+phase+" produce"))
+			b := startInMemory(t, kafkatest.Topic("orders", 1), kafkatest.Fault("delay 1h "+phase+" produce"))
 			client := b.client(t, append(commandtest.FastRetries(), commandtest.ShortTimeouts()...)...)
 			if failed := produce(t, client, "orders", upTo(1)); len(failed) > 0 {
 				t.Fatal("the order failed")
 			}
 			client.Close()
-			v, err := b.Verdict(commandtest.Context(t), fencepost.Query{Wait: time.Millisecond, Final: true})
-			if err != nil || v.State != fencepost.ExactlyOnce {
+			v, err := b.Verdict(commandtest.Context(t), kafkatest.Query{Wait: time.Millisecond, Final: true})
+			if err != nil || v.State != kafkatest.ExactlyOnce {
 				t.Errorf("%v, %s", err, v)
 			}
 		}))
@@ -210,7 +211,7 @@ func TestVerdictImpatientApplication(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		const patience = 500 * time.Millisecond
-		b := startInMemory(t, fencepost.Topic("orders", 1), fencepost.Fault("delay 3s after produce"))
+		b := startInMemory(t, kafkatest.Topic("orders", 1), kafkatest.Fault("delay 3s after produce"))
 		client := b.client(t, kgo.DefaultProduceTopic("orders"))
 		for confirmed := false; !confirmed; {
 			result := make(chan error, 1)
@@ -237,7 +238,7 @@ func TestVerdictIdentityOfRetry(t *testing.T) {
 	for phase, want := range map[string]map[verdict.Kind]int{"before": {}, "after": {verdict.Duplicated: 1}} {
 		t.Run(phase, func(t *testing.T) {
 			t.Parallel()
-			b := startBroker(t, fencepost.Topic("orders", 1), fencepost.Identity("header=id"), fencepost.Fault("error INVALID_RECORD "+phase+" produce"))
+			b := startBroker(t, kafkatest.Topic("orders", 1), kafkatest.Identity("header=id"), kafkatest.Fault("error INVALID_RECORD "+phase+" produce"))
 			client := b.client(t, kgo.DefaultProduceTopic("orders"))
 			failed := 0
 			for attempt := range 2 {
@@ -261,7 +262,7 @@ func TestVerdictRetryAfterScenario(t *testing.T) {
 	tier.Need(t, tier.EndToEnd) // the scenario has to begin before the client's timeout
 	t.Parallel()
 	const fault = "drop after produce"
-	b := startBroker(t, fencepost.Topic("orders", 1), fencepost.HTTP("127.0.0.1:0"), fencepost.Fault(fault))
+	b := startBroker(t, kafkatest.Topic("orders", 1), fencepost.HTTP("127.0.0.1:0"), kafkatest.Fault(fault))
 	client := b.client(t, append(commandtest.FastRetries(), commandtest.ShortTimeouts()...)...)
 	result := make(chan error, 1)
 	client.Produce(t.Context(), &kgo.Record{Topic: "orders", Value: []byte("order")}, func(_ *kgo.Record, err error) { result <- err })

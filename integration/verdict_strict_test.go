@@ -10,6 +10,7 @@ import (
 	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
+	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
@@ -18,18 +19,18 @@ func TestVerdictStrict(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
 		name, scenario, query string
-		options               []fencepost.Option
+		options               []kafkatest.Option
 		want                  bool
 	}{
 		{name: "a doubt without a fault is excused", want: true},
-		{name: "option", options: []fencepost.Option{fencepost.Strict()}},
+		{name: "option", options: []kafkatest.Option{kafkatest.Strict()}},
 		{name: "parameter", query: "&strict=true"},
 		{name: "scenario", scenario: "topics: [orders]\nstrict: true"},
 		{name: "the count decides", query: "&strict=true&records=orders=2", want: true},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
-			b := startBroker(t, append(tt.options, fencepost.Topic("orders", 1), fencepost.HTTP("127.0.0.1:0"))...)
+			b := startBroker(t, append(tt.options, kafkatest.Topic("orders", 1), fencepost.HTTP("127.0.0.1:0"))...)
 			if tt.scenario != "" {
 				resp, err := http.Post("http://"+b.HTTPAddr()+"/scenario", "application/yaml", strings.NewReader(tt.scenario))
 				if err != nil || resp.Body.Close() != nil || resp.StatusCode >= http.StatusMultipleChoices {
@@ -79,7 +80,7 @@ func TestVerdictOnlyConsumed(t *testing.T) {
 	for _, name := range []string{"in memory", "upstream"} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			b := startBroker(t, fencepost.Topic("orders", 1), fencepost.HTTP("127.0.0.1:0"))
+			b := startBroker(t, kafkatest.Topic("orders", 1), fencepost.HTTP("127.0.0.1:0"))
 			writer := b.client(t)
 			if failed := produce(t, writer, "orders", upTo(50)); len(failed) > 0 {
 				t.Fatal("orders failed")

@@ -9,6 +9,7 @@ import (
 
 	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
+	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
@@ -66,7 +67,7 @@ func TestVerdict(t *testing.T) {
 	} {
 		t.Run(tt.name+", "+tt.client, func(t *testing.T) {
 			t.Parallel()
-			b := startBroker(t, fencepost.Topic("orders", 1), fencepost.Fault(tt.fault))
+			b := startBroker(t, kafkatest.Topic("orders", 1), kafkatest.Fault(tt.fault))
 			b.runWriter(t, tt.client, strings.Fields(tt.args)...)
 			b.checkLogAndVerdict(t, tt.log, tt.findings...)
 		})
@@ -80,7 +81,7 @@ func TestVerdictEqualRecords(t *testing.T) {
 	t.Parallel()
 	t.Run("in three partitions under a delay", func(t *testing.T) {
 		t.Parallel()
-		b := startBroker(t, fencepost.Topic("orders", 3), fencepost.Fault("delay 20ms after produce"))
+		b := startBroker(t, kafkatest.Topic("orders", 3), kafkatest.Fault("delay 20ms after produce"))
 		client := b.client(t, kgo.DefaultProduceTopic("orders"), kgo.RecordPartitioner(kgo.ManualPartitioner()))
 		var records []*kgo.Record
 		for partition := range int32(3) {
@@ -94,7 +95,7 @@ func TestVerdictEqualRecords(t *testing.T) {
 	})
 	t.Run("of two clients in the same millisecond", func(t *testing.T) {
 		t.Parallel()
-		b := startBroker(t, fencepost.Topic("orders", 1))
+		b := startBroker(t, kafkatest.Topic("orders", 1))
 		now := time.Now()
 		for range 2 {
 			client := b.client(t, kgo.DefaultProduceTopic("orders"))
@@ -119,7 +120,7 @@ func TestVerdictEqualRecords(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
-			b := startBroker(t, fencepost.Topic("orders", 1), fencepost.Fault(tt.fault))
+			b := startBroker(t, kafkatest.Topic("orders", 1), kafkatest.Fault(tt.fault))
 			b.runKcat(t, strings.Fields(ticks), append(tt.settings, singleRecordBatches...)...)
 			b.checkLogAndDoubt(t, tt.log, tt.findings...)
 		})
@@ -131,7 +132,7 @@ func TestVerdictDeletedRecords(t *testing.T) {
 	const fault = "error NOT_LEADER_OR_FOLLOWER before produce nth=2"
 	t.Run("by DeleteRecords", func(t *testing.T) {
 		t.Parallel()
-		b := startBroker(t, fencepost.Topic("orders", 1), fencepost.Fault(fault))
+		b := startBroker(t, kafkatest.Topic("orders", 1), kafkatest.Fault(fault))
 		b.runWriter(t, "confluent-kafka", "4", "each")
 		client := b.client(t)
 		upTo := kadm.Offsets{}
@@ -144,7 +145,7 @@ func TestVerdictDeletedRecords(t *testing.T) {
 	})
 	t.Run("by retention", func(t *testing.T) {
 		t.Parallel()
-		b := startBroker(t, fencepost.Topic("orders", 1, "retention.bytes=100"), fencepost.Fault(fault))
+		b := startBroker(t, kafkatest.Topic("orders", 1, "retention.bytes=100"), kafkatest.Fault(fault))
 		b.runWriter(t, "confluent-kafka", "4", "each")
 		b.checkLogAndVerdict(t, "o-2 o-3")
 	})
@@ -167,7 +168,7 @@ func TestVerdictReset(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			b := startBroker(t, fencepost.Topic("orders", 1), fencepost.HTTP("127.0.0.1:0"), fencepost.Fault("disconnect after produce"))
+			b := startBroker(t, kafkatest.Topic("orders", 1), fencepost.HTTP("127.0.0.1:0"), kafkatest.Fault("disconnect after produce"))
 			b.runWriter(t, "kafkajs", "1", "each")
 			b.ClearFaults()
 			reset(t, b)
@@ -199,7 +200,7 @@ func TestVerdictKilledClient(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
-			b := startBroker(t, fencepost.Topic("orders", 1), fencepost.Fault(tt.fault))
+			b := startBroker(t, kafkatest.Topic("orders", 1), kafkatest.Fault(tt.fault))
 			settings := append([]string{"enable.idempotence=true"}, singleRecordBatches...)
 			killed := b.startKcat(t, strings.Fields(orders), settings...)
 			commandtest.WaitUntil(t, "the orders arrive", func() bool { return len(b.Events()) == 5 })
@@ -215,7 +216,7 @@ func TestVerdictKilledClient(t *testing.T) {
 // TestVerdictIdentity has two clients write an order with the same key.
 func TestVerdictIdentity(t *testing.T) {
 	t.Parallel()
-	b := startBroker(t, fencepost.Topic("orders", 1), fencepost.Identity("key"))
+	b := startBroker(t, kafkatest.Topic("orders", 1), kafkatest.Identity("key"))
 	for _, order := range []string{"order", "the same order"} {
 		client := b.client(t, kgo.DefaultProduceTopic("orders"))
 		if err := client.ProduceSync(commandtest.Context(t), kgo.KeyStringRecord("o-0", order)).FirstErr(); err != nil {

@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
+	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kversion"
@@ -54,7 +54,7 @@ func TestVerdictTransaction(t *testing.T) {
 		{"record rejected and transaction aborted", "error INVALID_RECORD before produce nth=2", kgo.TryAbort, "o-0 o-1", nil},
 	} {
 		t.Run(tt.name, inVirtualTime(func(t *testing.T) {
-			b := startInMemory(t, fencepost.Topic("orders", 1), fencepost.Fault(tt.fault))
+			b := startInMemory(t, kafkatest.Topic("orders", 1), kafkatest.Fault(tt.fault))
 			client := b.transactionalClient(t, "tx")
 			if produced, ended := transact(t, client, tt.first, "o-0", "o-1"); produced == nil && ended == nil {
 				t.Fatal("the first transaction succeeded")
@@ -66,7 +66,7 @@ func TestVerdictTransaction(t *testing.T) {
 			}
 			client.Close()
 			if tt.findings == nil {
-				if v, err := b.Verdict(commandtest.Context(t), fencepost.Query{}); err != nil || v.State != fencepost.ExactlyOnce {
+				if v, err := b.Verdict(commandtest.Context(t), kafkatest.Query{}); err != nil || v.State != kafkatest.ExactlyOnce {
 					t.Errorf("before the program has ended, the verdict is %s, error %v", v, err)
 				}
 			}
@@ -74,7 +74,7 @@ func TestVerdictTransaction(t *testing.T) {
 		}))
 	}
 	t.Run("record rejected and transaction aborted for good", inVirtualTime(func(t *testing.T) {
-		b := startInMemory(t, fencepost.Topic("orders", 1), fencepost.Fault("error INVALID_RECORD before produce nth=2"))
+		b := startInMemory(t, kafkatest.Topic("orders", 1), kafkatest.Fault("error INVALID_RECORD before produce nth=2"))
 		client := b.transactionalClient(t, "tx")
 		if produced, ended := transact(t, client, kgo.TryAbort, "o-0", "o-1"); produced == nil || ended != nil {
 			t.Fatalf("transaction: %v, %v", produced, ended)
@@ -86,7 +86,7 @@ func TestVerdictTransaction(t *testing.T) {
 		}
 	}))
 	t.Run("commit failed, and the program goes on", inVirtualTime(func(t *testing.T) {
-		b := startInMemory(t, fencepost.Topic("orders", 1), fencepost.Fault("error UNKNOWN_SERVER_ERROR before end_txn"))
+		b := startInMemory(t, kafkatest.Topic("orders", 1), kafkatest.Fault("error UNKNOWN_SERVER_ERROR before end_txn"))
 		for _, order := range []string{"o-0", "o-1"} {
 			client := b.transactionalClient(t, "tx")
 			if produced, ended := transact(t, client, kgo.TryCommit, order); produced != nil || (ended == nil) != (order == "o-1") {
@@ -97,12 +97,12 @@ func TestVerdictTransaction(t *testing.T) {
 		b.checkLogAndVerdict(t, "o-1", `never_committed key "o-0" 0:0 (error UNKNOWN_SERVER_ERROR before end_txn)`)
 	}))
 	t.Run("never committed", inVirtualTime(func(t *testing.T) {
-		b := startInMemory(t, fencepost.Topic("orders", 1))
+		b := startInMemory(t, kafkatest.Topic("orders", 1))
 		b.leaveTransactionOpen(t).Close()
 		b.checkLogAndVerdict(t, "", `never_committed key "o-0" 0:0`)
 	}))
 	t.Run("timed out", inVirtualTime(func(t *testing.T) {
-		b := startInMemory(t, fencepost.Topic("orders", 1))
+		b := startInMemory(t, kafkatest.Topic("orders", 1))
 		b.leaveTransactionOpen(t).Close()
 		waitForTimeout(t, b.client(t))
 		b.checkLogAndVerdict(t, "", `never_committed key "o-0" 0:0`)
@@ -111,7 +111,7 @@ func TestVerdictTransaction(t *testing.T) {
 		}
 	}))
 	t.Run("never committed, and another program wrote equal records before", inVirtualTime(func(t *testing.T) {
-		b := startInMemory(t, fencepost.Topic("orders", 1))
+		b := startInMemory(t, kafkatest.Topic("orders", 1))
 		write := func(client *kgo.Client, key string, second int64) {
 			r := kgo.KeyStringRecord(key, "order")
 			r.Topic, r.Timestamp = "orders", time.Unix(second, 0)
@@ -132,7 +132,7 @@ func TestVerdictTransaction(t *testing.T) {
 		b.checkLogAndVerdict(t, "o-0 o-1", `never_committed key "o-0" to key "o-1" 0:2`)
 	}))
 	t.Run("never committed, and written again in another one", inVirtualTime(func(t *testing.T) {
-		b := startInMemory(t, fencepost.Topic("orders", 1))
+		b := startInMemory(t, kafkatest.Topic("orders", 1))
 		b.leaveTransactionOpen(t).Close()
 		client := b.transactionalClient(t, "restarted")
 		waitForTimeout(t, client)
@@ -158,7 +158,7 @@ func TestVerdictRemovedTransaction(t *testing.T) {
 		{"lost, topic deleted", "o-1", true, `never committed  key "o-0"`},
 	} {
 		t.Run(tt.name, inVirtualTime(func(t *testing.T) {
-			b := startInMemory(t, fencepost.Topic("orders", 1), fencepost.Fault("error TRANSACTION_ABORTABLE before end_txn"))
+			b := startInMemory(t, kafkatest.Topic("orders", 1), kafkatest.Fault("error TRANSACTION_ABORTABLE before end_txn"))
 			client := b.transactionalClient(t, "tx")
 			if writeOrAbort(t, client, "o-0") || !writeOrAbort(t, client, tt.next) {
 				t.Fatal("want that only the first commit fails")
@@ -197,7 +197,7 @@ func TestVerdictTopicOfOpenTransactionDeleted(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
-			b := startBroker(t, fencepost.Topic("orders", 1), fencepost.Topic("audit", 1))
+			b := startBroker(t, kafkatest.Topic("orders", 1), kafkatest.Topic("audit", 1))
 			if tt.commits {
 				if err := b.Fault("error UNKNOWN_SERVER_ERROR after end_txn"); err != nil {
 					t.Fatal(err)
@@ -251,7 +251,7 @@ func TestVerdictAbortAndRetry(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
-			b := startBroker(t, fencepost.Topic("orders", 1), fencepost.Fault(tt.fault))
+			b := startBroker(t, kafkatest.Topic("orders", 1), kafkatest.Fault(tt.fault))
 			client := b.transactionalClient(t, "tx", kgo.MaxVersions(tt.kafka))
 			for range 2 {
 				for !writeOrAbort(t, client, "o") {

@@ -24,9 +24,6 @@ func Brokers(n int) Option {
 	}
 }
 
-// UpstreamError returns why a broker of the real cluster cannot be reached, nil if all can. See fencepost.Upstream.
-func (b *Broker) UpstreamError() error { return b.server.Backend.Unreachable() }
-
 // Addr returns the bootstrap address for clients, HOST:PORT. If there are several brokers, it is that
 // of broker 1; see Bootstrap.
 func (b *Broker) Addr() string { return b.server.Bootstrap()[0] }

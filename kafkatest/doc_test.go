@@ -25,7 +25,6 @@ var aliases = map[string]reflect.Type{
 	"Record":         reflect.TypeFor[Record](),
 	"Transaction":    reflect.TypeFor[Transaction](),
 	"Verdict":        reflect.TypeFor[Verdict](),
-	"Workload":       reflect.TypeFor[Workload](),
 }
 
 func TestAliasesDocumentTheirFields(t *testing.T) {

@@ -1,7 +1,6 @@
 package kafkatest
 
 import (
-	"fmt"
 	"iter"
 	"path"
 	"runtime"
@@ -75,24 +74,6 @@ func parseGoroutine(trace string) (g goroutine) {
 	}
 	slices.Reverse(g.frames)
 	return g
-}
-
-// nameOfTest returns text such as "TestSend (orders_test.go:41)". The line tells subtests apart, whose names no stack has.
-func nameOfTest() string {
-	name, position := "a test", ""
-	for g := range lineage() {
-		if position == "" {
-			position = g.positionInTest()
-		}
-		if found := g.testFunction(); found != "" {
-			name = found
-			break
-		}
-	}
-	if position == "" {
-		return name
-	}
-	return fmt.Sprintf("%s (%s)", name, position)
 }
 
 // positionInTest returns the outermost line of a test file, or "".

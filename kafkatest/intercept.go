@@ -36,7 +36,7 @@ func (c *Call) Next() (kmsg.Response, error) { return c.next() }
 //
 // f is called concurrently for different connections. It may block, and then only its connection waits. ctx ends when the client or
 // the broker closes the connection, or the request is done. A panic or t.FailNow in f closes the connection. A panic or a response of the
-// wrong type fails the test of RunT, and Close returns it.
+// wrong type is printed at once. It also fails the test of RunT, and Close returns it.
 //
 // Never hold a mutex during [Call.Next], because a Fetch waits there. While f blocks on a Produce, the verdict is pending.
 // With the option [SASL], f gets only the login of a client until that has succeeded. In front of a real cluster, only the cluster

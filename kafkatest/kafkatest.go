@@ -9,7 +9,7 @@
 //	... produce to b.Addr() with any client ...
 //	b.CheckExactlyOnce(t, "orders")
 //
-// [RunSuite] gives a rule to all tests of a package, and [github.com/fencepostmq/fencepost/virtual.Sweep] tries every fault on a producer.
+// [RunSuite] drops acknowledgements in all tests of a package, and [github.com/fencepostmq/fencepost/virtual.Sweep] tries every fault on a producer.
 //
 // The options that need large libraries are in the package [github.com/fencepostmq/fencepost]: HTTP, Registry, Schema, Scenario and Upstream.
 // Run takes those, too. The command "fencepost docs go-test" prints the manual.
@@ -17,6 +17,8 @@ package kafkatest
 
 import (
 	"errors"
+	"fmt"
+	"os"
 	"sync/atomic"
 
 	"github.com/fencepostmq/fencepost/internal/server"
@@ -47,6 +49,7 @@ func Run(options ...Option) (*Broker, error) {
 	if err != nil {
 		return nil, err
 	}
+	s.Intercept.OnFailure = printNow // the client may retry for ever, and then the test never gets to Close
 	b := &Broker{access: server.NewAccess(s), server: s, member: m}
 	if err := s.Start(b); err != nil {
 		s.Close()
@@ -58,6 +61,8 @@ func Run(options ...Option) (*Broker, error) {
 	}
 	return b, nil
 }
+
+func printNow(err error) { fmt.Fprintf(os.Stderr, "fencepost: %v\n", err) }
 
 // A ListenError is returned by Run if it cannot listen on an Address. HTTP or Registry is set if that is the one of this option.
 //

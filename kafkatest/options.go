@@ -118,13 +118,13 @@ func AutoCreate(on bool) Option {
 	return func(c *server.Config) error { c.Broker.AutoCreate = on; return nil }
 }
 
-// Partitions sets the default number of partitions of new topics. The default is 1.
+// Partitions sets the default number of partitions of new topics. The default is 1, and 2 in the sweep of a command.
 func Partitions(n int) Option {
 	return func(c *server.Config) error {
 		if n < 1 || n > broker.MaxTopicPartitions {
 			return fmt.Errorf("invalid number of partitions %d: want 1 to %d", n, broker.MaxTopicPartitions)
 		}
-		c.Broker.Partitions = int32(n)
+		c.Broker.Partitions, c.Broker.OnDefaultPartitions = int32(n), nil // a sweep has not chosen this number
 		return nil
 	}
 }

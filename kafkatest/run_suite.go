@@ -5,7 +5,6 @@ import (
 	"flag"
 	"fmt"
 	"os"
-	"reflect"
 	"slices"
 
 	"github.com/fencepostmq/fencepost/internal/fault"
@@ -20,19 +19,19 @@ const (
 	exitUndecided = 3
 )
 
-// RunSuite takes the place of m.Run in TestMain. It gives its options to each broker of the process, before the broker's own:
+// RunSuite takes the place of m.Run in TestMain, and drops acknowledgements in all tests of the package:
 //
-//	func TestMain(m *testing.M) {
-//		os.Exit(kafkatest.RunSuite(m, kafkatest.Fault("error REQUEST_TIMED_OUT after produce batch=new times=all")))
-//	}
+//	func TestMain(m *testing.M) { os.Exit(kafkatest.RunSuite(m)) }
 //
-// A duplicate or a loss that one of its rules has caused fails the test of RunT. For any other broker it fails the run, with
-// the name of the test. A rule need not fire in each test, but a run of all tests in which it never fires is UNDECIDED.
+// Each broker of the process rejects its first batch once. Then it stores each batch, and returns an error in place of the first
+// acknowledgement, so that the client retries at once. The option [Fault] replaces these rules. Each broker gets the other options
+// before its own, but one that TestMain has started earlier gets only Expect, Identity, Ignore and Strict.
 //
-// A broker with a fault rule of its own does not get the suite's faults, and neither does a sweep. See also LeaveSuite.
+// A duplicate, a loss or a doubt that the rules have caused fails the test whose broker has it. If the broker outlives its test, it
+// fails the run. What a test does on purpose fails nothing, unless the suite has the option [Strict].
+// A run of all tests is UNDECIDED if it has produced records and tested no retry.
 //
-// A test passes if it ends before its client retries a stored batch, unless the suite has the option [Strict]. A broker that
-// TestMain has started earlier gets only the rules, Expect, Identity, Ignore and Strict.
+// A broker's own rule replaces those of the suite that could hit the same request. A sweep gets none. See also LeaveSuite.
 //
 // RunSuite returns the exit code: that of m.Run if a test has failed, else 0 for PASSED, 1 for FAILED, 2 for an invalid option, and 3 for UNDECIDED.
 func RunSuite(m interface{ Run() int }, options ...Option) int {
@@ -44,9 +43,10 @@ func RunSuite(m interface{ Run() int }, options ...Option) int {
 func runSuite(m interface{ Run() int }, options []Option) int {
 	s, err := beginSuite(options)
 	if err != nil {
-		fmt.Fprintf(os.Stderr, "fencepost: RunSuite: %s\n", verdict.SentenceInGo(err.Error(), "kafkatest"))
+		fmt.Fprintf(os.Stderr, "fencepost: RunSuite: %s\n", verdict.SentenceInGo(err.Error()))
 		return exitUsage
 	}
+	defer watchTests(m)()
 	code := m.Run()
 	result := s.end(code != 0)
 	switch {
@@ -58,18 +58,6 @@ func runSuite(m interface{ Run() int }, options []Option) int {
 		return exitUndecided
 	}
 	return 0
-}
-
-// setExitCode lets the run fail also if TestMain returns without os.Exit, as it may after m.Run. The main function that go test
-// generates then exits with this field of testing.M.
-func setExitCode(m any, code int) {
-	value := reflect.Indirect(reflect.ValueOf(m))
-	if value.Kind() != reflect.Struct || value.Type().PkgPath() != "testing" {
-		return
-	}
-	if field := value.FieldByName("exitCode"); field.IsValid() && field.CanInt() {
-		reflect.NewAt(field.Type(), field.Addr().UnsafePointer()).Elem().SetInt(int64(code))
-	}
 }
 
 // LeaveSuite keeps the faults of RunSuite from the brokers that a test and its subtests start, and RunSuite does not judge them.
@@ -98,10 +86,10 @@ func beginSuite(options []Option) (*suite, error) {
 	if err != nil {
 		return nil, err
 	}
+	s := &suite{options: options, rules: c.Rules, result: verdict.ResultPassed, withoutRule: map[string]bool{}}
 	if !slices.ContainsFunc(c.Rules, func(r fault.Rule) bool { return !r.IsObserver() }) {
-		return nil, errors.New("the suite has no fault, so it would test nothing: add the option Fault")
+		s.rules = append(s.rules, fault.DropAcks()...)
 	}
-	s := &suite{options: options, rules: c.Rules}
 	for _, rule := range s.rules {
 		s.tally.Record(fault.Status{Rule: rule, NearMiss: "no broker had it: do the tests use Fencepost, without rules of their own?"})
 	}
@@ -119,43 +107,49 @@ func beginSuite(options []Option) (*suite, error) {
 	return s, nil
 }
 
-// end judges the brokers that are still open, prints what no test has reported, and returns the result of that.
+// end judges the brokers that are still open, prints the last lines, and returns the result of what has failed no test.
 func (s *suite) end(hasFailedTest bool) verdict.Result {
 	process.mu.Lock()
 	process.suite = nil
 	open := slices.Clone(process.open)
 	process.mu.Unlock()
 	for _, m := range open {
-		m.finish()
-		m.passToSuite("the broker that " + m.test + " has left open") // later tests may have used it, too
+		m.finishLeftOpen()
 	}
 
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if hasFailedTest && len(s.tally.Unfired()) == 0 && s.hadBroker {
-		fmt.Fprintln(os.Stderr, "fencepost: the tests have run with the faults of RunSuite, so clients have retried. A test that counts requests calls LeaveSuite")
+	isWhole := !hasFailedTest && ranAllTests() // else a rule may be for a test that did not get so far
+	if !isWhole && !s.hadBroker {
+		return s.result
 	}
-	result := verdict.ResultPassed
-	for _, j := range slices.Concat(s.judgements, s.judgeUnfiredLocked(hasFailedTest)) {
+	if hasFailedTest && s.counts.Hits > 0 {
+		fmt.Fprintln(os.Stderr, "fencepost: the tests have run with the faults of RunSuite, so clients have retried. "+
+			"A client that has given up needs more retries, and a test that counts requests needs LeaveSuite")
+	}
+	j := judgement{result: verdict.ResultPassed}
+	if isWhole {
+		j.result = verdict.ResultUndecided
+	}
+	for _, j.text = range s.untestedLocked() {
 		fmt.Fprintf(os.Stderr, "fencepost: %s\n", j)
-		result = verdict.Worse(result, j.result)
+		s.result = verdict.Worse(s.result, j.result)
 	}
-	return result
+	s.counts.TestsWithoutRule = len(s.withoutRule)
+	fmt.Fprintf(os.Stderr, "fencepost: %s\n", s.counts)
+	return s.result
 }
 
-// judgeUnfiredLocked returns a judgement for each rule that has fired in no test.
-func (s *suite) judgeUnfiredLocked(hasFailedTest bool) (all []judgement) {
-	result := verdict.ResultUndecided
-	if hasFailedTest || !ranAllTests() { // the rule may be for a test that did not get so far
-		result = verdict.ResultPassed
+// untestedLocked returns the reasons why the run shows nothing about a rule.
+func (s *suite) untestedLocked() []string {
+	if s.hadBroker && !s.hasProduced {
+		return nil // the package only reads or administers
 	}
-	if result == verdict.ResultPassed && !s.hadBroker {
-		return nil
+	reasons := s.tally.Unfired()
+	if s.counts.HasTestedNoRetry() {
+		reasons = append(reasons, verdict.NoRetry)
 	}
-	for _, report := range s.tally.Unfired() {
-		all = append(all, judgement{result: result, text: report})
-	}
-	return all
+	return reasons
 }
 
 // wholeRun has the flags of go test that leave out tests, with the values that leave out none.

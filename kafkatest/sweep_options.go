@@ -3,13 +3,13 @@ package kafkatest
 import (
 	"time"
 
-	"github.com/fencepostmq/fencepost/internal/ended"
+	"github.com/fencepostmq/fencepost/internal/cell"
 )
 
 // A SweepOption configures [github.com/fencepostmq/fencepost/virtual.Sweep], and SweepCommand of the package fencepost.
 type SweepOption func(*sweepConfig)
 
-type sweepConfig = ended.Settings[Option]
+type sweepConfig = cell.Settings[Option]
 
 // SweepOnly runs only the cells that match one of the patterns, such as "produce/after/*/*" or
 // "disconnect". A pattern of path.Match may match the name of a cell, or one part of that name.

@@ -29,18 +29,18 @@ func RunT(t TB, options ...Option) *Broker {
 	keepRejected := func(c *server.Config) error { c.KeepsRejected = true; return nil }
 	b, err := Run(append(slices.Clip(options), keepRejected)...)
 	if err != nil {
-		t.Fatalf("fencepost: %s", verdict.SentenceInGo(err.Error(), "kafkatest"))
+		t.Fatalf("fencepost: %s", verdict.SentenceInGo(err.Error()))
 	}
-	b.member.hasT = true
+	b.member.reportTo(t)
 	for _, warning := range b.server.Config.Warnings() {
-		t.Logf("fencepost: %s", verdict.SentenceInGo(warning, b.server.Config.Package))
+		t.Logf("fencepost: %s", verdict.SentenceInGo(warning))
 	}
 	t.Cleanup(func() {
 		t.Helper()
 		if err := b.Close(); err != nil {
 			t.Errorf("fencepost: %v", err)
 		}
-		if s, ok := t.(interface{ Skipped() bool }); ok && s.Skipped() {
+		if isSkipped(t) {
 			return
 		}
 		b.logCompactionWarning(t)
@@ -48,7 +48,6 @@ func RunT(t TB, options ...Option) *Broker {
 			t.Errorf("%s", s.Report())
 		}
 		b.checkUnnoticed(t)
-		b.reportForSuite(t)
 		if t.Failed() {
 			for _, note := range b.server.MissingTopics() {
 				t.Logf("%s", note)
@@ -63,29 +62,16 @@ func RunT(t TB, options ...Option) *Broker {
 // Other findings do not count, because such a test may expect the error that its client gets.
 func (b *Broker) checkUnnoticed(t TB) {
 	t.Helper()
-	if !b.server.Faults.HasOwnFaultFired() || b.askedForVerdict.Load() {
+	if !b.server.Faults.HasOwnFaultFired() || b.askedForVerdict.Load() || b.member.hasFailed.Load() {
 		return
 	}
 	v, err := b.Verdict(context.Background())
 	if err != nil {
 		t.Errorf("fencepost: %v", err)
 	}
-	for _, topic := range verdict.InGo(v, b.server.Config.Package).Topics {
+	for _, topic := range verdict.InGo(v).Topics {
 		if verdict.HasUnnoticedDamage(topic) {
 			t.Errorf("%sno client notices this; a test that means it calls Broker.Verdict", topic)
-		}
-	}
-}
-
-// reportForSuite fails a test for the damage that the rules of RunSuite have caused.
-func (b *Broker) reportForSuite(t TB) {
-	t.Helper()
-	_, judgements := b.member.takeJudgements()
-	for _, j := range judgements {
-		if j.result == verdict.ResultPassed {
-			t.Logf("fencepost: %s", j)
-		} else {
-			t.Errorf("fencepost: %s", j)
 		}
 	}
 }
@@ -129,10 +115,10 @@ func (b *Broker) check(t TB, expect verdict.Promise, topics []string) {
 		t.Errorf("nothing was produced (seed %d)", b.server.Config.Seed)
 	}
 	if len(v.Topics) > 0 && v.State.Passed() && !v.Stored() && !verdict.OnlyConsumed(&v) {
-		t.Errorf("%s (seed %d)", verdict.SentenceInGo(verdict.NothingStored, b.server.Config.Package), b.server.Config.Seed)
+		t.Errorf("%s (seed %d)", verdict.SentenceInGo(verdict.NothingStored), b.server.Config.Seed)
 	}
 	produced := map[string]bool{}
-	for _, topic := range verdict.InGo(v, b.server.Config.Package).Topics {
+	for _, topic := range verdict.InGo(v).Topics {
 		produced[topic.Name] = true
 		if topic.State == AtLeastOnce || topic.State == ExactlyOnce && len(topic.Doubts) > 0 {
 			t.Logf("%s", strings.TrimSuffix(topic.String(), "\n"))

@@ -63,6 +63,7 @@ import (
 //	Ignored []string                 // topics, see Ignore
 //	Notes []string                   // they fail nothing
 //	Limits []string                  // what could not be judged
+//	Suite                            // nil; it is for the command's flag --drop-acks
 //	Seed uint64
 type Verdict = verdict.Report
 
@@ -148,12 +149,6 @@ func (b *Broker) WatchFaults(ctx context.Context) <-chan Event {
 	return b.server.Journal.SubscribeToFaults(ctx)
 }
 
-// WatchFaultsAndRejections is like WatchFaults, and also returns the batches that the broker rejects, such as those that are
-// out of order or fenced.
-func (b *Broker) WatchFaultsAndRejections(ctx context.Context) <-chan Event {
-	return b.server.Journal.SubscribeToFaultsAndRejections(ctx)
-}
-
 // Reset deletes all events and sets the counters of the fault rules to 0. Topics, records
 // and rules stay.
 // The next verdict is only about later records, so end open transactions first.
@@ -167,8 +162,3 @@ func (b *Broker) Reset() {
 	}
 	b.server.Journal.Reset()
 }
-
-// Finish waits until all requests of a program that has ended are handled. Requests that a
-// fault rule delays are handled at once. If connections stay open, Finish returns after two
-// seconds. It may take longer in front of a real cluster that did not respond to a batch.
-func (b *Broker) Finish(ctx context.Context) { b.server.Finish(ctx) }

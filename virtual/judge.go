@@ -58,9 +58,9 @@ func (r *result) question(c cell.Cell, d ended.Decision) (lines []string) {
 		accepts = ended.Selector{Pattern: d.Outcome.Word()} // any fault may cost time
 		lines = append(lines, "if the number is fixed, give it with b.Expect")
 	case cell.Undecided:
-		lines = append(lines, fmt.Sprintf(adviceOnReplaced, r.api))
+		lines = append(lines, adviceOnReplaced)
 	}
-	return append(lines, fmt.Sprintf("if that is right, add %s.SweepAllow(%q)", r.api, accepts))
+	return append(lines, fmt.Sprintf("if that is right, add kafkatest.SweepAllow(%q)", accepts))
 }
 
 func (r *result) client() verdict.Library {
@@ -77,12 +77,12 @@ func (r *result) explain(c cell.Cell, d ended.Decision, v *verdict.Report) []str
 	if d.Result() == verdict.ResultUndecided {
 		return []string{ended.Evidence(v)}
 	}
-	lines := []string{strings.TrimSpace(verdict.InGo(*v, r.api).String())}
+	lines := []string{strings.TrimSpace(verdict.InGo(*v).String())}
 	if d.Breaks && ended.IsCombined(c) && ended.IsLoss(d.Outcome, v) {
-		lines = append(lines, fmt.Sprintf(adviceOnKeeping, r.api, ended.AllowKeeping(c, d.Outcome)))
+		lines = append(lines, fmt.Sprintf(adviceOnKeeping, ended.AllowKeeping(c, d.Outcome)))
 	}
 	if allowance, condition, ok := ended.AllowChoice(c, d.Outcome); ok && d.Breaks {
-		lines = append(lines, fmt.Sprintf("%s, add %s.SweepAllow(%q)", condition, r.api, allowance))
+		lines = append(lines, fmt.Sprintf("%s, add kafkatest.SweepAllow(%q)", condition, allowance))
 	}
 	return lines
 }
@@ -91,9 +91,9 @@ func (r *result) explainError(c cell.Cell, d ended.Decision) []string {
 	advice := "to do: " + ended.AdviceAfterFailure(c, r.client())
 	switch {
 	case d.Breaks && d.Excuse != "":
-		return []string{advice + "; without " + r.api + ".Strict this error passes, because " + d.Excuse}
+		return []string{advice + "; without kafkatest.Strict this error passes, because " + d.Excuse}
 	case d.Breaks:
-		return []string{advice + fmt.Sprintf(adviceOnFailure, r.api, ended.AllowFailure)}
+		return []string{advice + fmt.Sprintf(adviceOnFailure, ended.AllowFailure)}
 	case d.Excuse != "":
 		return []string{"the error passes, because " + d.Excuse + "; a record that has failed may be stored once, or not at all"}
 	}
@@ -104,7 +104,7 @@ func (r *result) explainError(c cell.Cell, d ended.Decision) []string {
 func (r *result) notTried(s ended.TooShort, option string) string {
 	line := fmt.Sprintf("not tried: %s: %s", s.What, s.Why)
 	if s.Needs > 0 {
-		line += fmt.Sprintf(" (use %s.%s(%s))", r.api, option, text.GoDuration(s.Needs))
+		line += fmt.Sprintf(" (use kafkatest.%s(%s))", option, text.GoDuration(s.Needs))
 	}
 	return line
 }

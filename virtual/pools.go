@@ -5,6 +5,7 @@ import (
 	"runtime"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/kafkatest"
 )
 
@@ -13,7 +14,7 @@ import (
 //
 // Do not use it with sarama, or with other code that keeps channels or timers in a pool, because the test binary would crash.
 func NoForcedGC() kafkatest.SweepOption {
-	return func(s *settings) { s.NoForcedGC = true }
+	return func(s *cell.Settings[kafkatest.Option]) { s.NoForcedGC = true }
 }
 
 // slowGC is the time in collections from which a sweep names NoForcedGC.

@@ -254,6 +254,13 @@ func withAudit(send sender, options ...kgo.Opt) producer {
 	}
 }
 
+// withSecondProducer writes three orders correctly, and then one record to their topic with other options.
+func withSecondProducer(options ...kgo.Opt) producer {
+	return withAudit(func(ctx context.Context, client *kgo.Client, value string) error {
+		return client.ProduceSync(ctx, &kgo.Record{Topic: "orders", Value: []byte(value)}).FirstErr()
+	}, options...)
+}
+
 // forgetsSequences is a client of its own that asks for Metadata before each batch. If forgets is set, it begins its sequence numbers
 // again when the topic is unknown.
 func forgetsSequences(forgets bool) producer {

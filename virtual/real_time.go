@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/kafkatest"
 )
 
@@ -20,7 +21,7 @@ import (
 //
 // By default a delay lasts 5 seconds, and a long outage 25. The sweeps of the package fencepost ignore this option.
 func RealTime(atOnce int) kafkatest.SweepOption {
-	return func(s *settings) { s.RealTime, s.AtOnce = true, atOnce }
+	return func(s *cell.Settings[kafkatest.Option]) { s.RealTime, s.AtOnce = true, atOnce }
 }
 
 // testAtOnce runs cells as subtests, at most atOnce at a time. It does not use t.Parallel, because go test limits that to the

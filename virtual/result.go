@@ -19,9 +19,9 @@ const (
 	leftBehind   = "goroutines were left behind:\n"
 
 	adviceOnHang     = "return an error that no retry cures, and give each request a timeout. If a call of the client never returns, look for a later version of it"
-	adviceOnKeeping  = "if the function keeps a failed record for its next run, and consumers drop duplicates, %s.SweepAllow(%q) accepts that"
-	adviceOnReplaced = "another record may stand for one that is not stored; if that is a second attempt, name the part that stays with %s.Identity"
-	adviceOnFailure  = "; if the function may give up, as when retries are off to keep the order, add %s.SweepAllow(%q)"
+	adviceOnKeeping  = "if the function keeps a failed record for its next run, and consumers drop duplicates, kafkatest.SweepAllow(%q) accepts that"
+	adviceOnReplaced = "another record may stand for one that is not stored; if that is a second attempt, name the part that stays with kafkatest.Identity"
+	adviceOnFailure  = "; if the function may give up, as when retries are off to keep the order, add kafkatest.SweepAllow(%q)"
 )
 
 // A result is what has happened in a run. It is plain data, because a broker cannot be used outside its bubble.
@@ -38,7 +38,6 @@ type result struct {
 	verdict     verdict.Report
 	criteria    verdict.Criteria
 	counted     []string // see run
-	api         string   // the package by which messages name an option
 
 	// These are set only without faults.
 	workload ended.Workload
@@ -51,7 +50,7 @@ func (r *result) checkWithoutFaults() error {
 	if problem == "" {
 		return nil
 	}
-	lines := append([]string{problem}, verdict.MissingTopicsInGo(&r.verdict, r.api)...)
+	lines := append([]string{problem}, verdict.MissingTopicsInGo(&r.verdict)...)
 	switch {
 	case r.connections == 0 && r.realTime:
 		lines = append(lines, "no client has connected: give it b.Addr()")
@@ -78,11 +77,11 @@ func (r *result) problemWithoutFaults() string {
 	case r.workload.Produces == 0: // many clients connect only for their first batch
 		return "the function produced nothing: does it return before it flushes its producer?"
 	case !r.verdict.State.Passed():
-		return "not every record is written exactly once:\n" + strings.TrimSpace(verdict.InGo(r.verdict, r.api).String())
+		return "not every record is written exactly once:\n" + strings.TrimSpace(verdict.InGo(r.verdict).String())
 	case len(r.verdict.Topics) == 0:
 		return verdict.AllIgnored
 	case !r.verdict.Stored():
-		return verdict.SentenceInGo(verdict.NothingStored, r.api)
+		return verdict.SentenceInGo(verdict.NothingStored)
 	}
 	return ""
 }

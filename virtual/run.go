@@ -25,7 +25,7 @@ type run struct {
 	produce   func(context.Context, *kafkatest.Broker) error
 	options   []kafkatest.Option
 	cell      *cell.Cell // nil without faults
-	expected  kafkatest.Workload
+	expected  ended.Workload
 	counted   []string // see ended.CountedTopics
 	settings  *settings
 	limit     time.Duration
@@ -71,18 +71,18 @@ func (r run) record() (*result, error) {
 		return nil, err
 	}
 	s := server.Of(b)
-	played := &result{limit: r.limit, realTime: r.realTime, criteria: s.Journal.Criteria(), counted: r.counted, api: s.Config.Package}
+	played := &result{limit: r.limit, realTime: r.realTime, criteria: s.Journal.Criteria(), counted: r.counted}
 	began := time.Now()
 	played.hung, played.err = r.call(b)
 	played.returnedAt = time.Now()
 	played.took = played.returnedAt.Sub(began)
 	_, played.connections = b.Connections() // before Finish, which connects to each port
-	b.Finish(context.Background())
+	server.Of(b).Finish(context.Background())
 	if r.cell == nil {
-		played.workload = b.Workload()
+		played.workload = launch.Workload(b)
 		_, played.writes = s.Counter.Counts()
 	} else {
-		b.ExpectWorkload(r.expected)
+		launch.ExpectWorkload(b, r.expected)
 		if played.reaction, err = s.Faults.Reaction(r.cell.Rule); err != nil {
 			return nil, err
 		}
@@ -91,14 +91,14 @@ func (r run) record() (*result, error) {
 		return nil, err
 	}
 	if rejection, ok := errors.AsType[*protect.Rejection](r.cluster.Err()); ok {
-		return nil, fmt.Errorf("%s\nuse a new name in each call, or allow the change with the option %s.SweepMayChange(%q)", rejection.Problem(), played.api, rejection.Name)
+		return nil, fmt.Errorf("%s\nuse a new name in each call, or allow the change with the option kafkatest.SweepMayChange(%q)", rejection.Problem(), rejection.Name)
 	}
 	played.verdict, err = b.Verdict(context.Background(), kafkatest.Query{Final: true})
 	return played, err
 }
 
 func (r run) brokerOptions() []kafkatest.Option {
-	options := []kafkatest.Option{kafkatest.CountWorkload(), func(c *server.Config) error { c.Protected, c.InSweep = r.cluster, true; return nil }}
+	options := []kafkatest.Option{launch.CountWorkload, func(c *server.Config) error { c.Protected, c.InSweep = r.cluster, true; return nil }}
 	if !r.realTime {
 		options = append(options, kafkatest.InMemory())
 	}

@@ -1,13 +1,16 @@
 // Package virtual tests a producer with every kind of fault, in the virtual time of [testing/synctest]. Timeouts and backoffs take no
 // real time there, so the client keeps its production settings. With the option [RealTime], it also tests a client that takes no dialer.
 //
+//	virtual.Sweep(t, func(ctx context.Context, b *kafkatest.Broker) error {
+//		return publishOrders(ctx, kgo.SeedBrokers(b.Addr()), kgo.Dialer(b.Dial))
+//	}, kafkatest.SweepBroker(kafkatest.Topic("orders", 1)))
+//
 // It is apart from the package kafkatest, because it imports testing. The command "fencepost docs go-test" prints its manual.
 package virtual
 
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/ended"
@@ -65,9 +68,9 @@ func Sweep(t *testing.T, produce func(ctx context.Context, b *kafkatest.Broker) 
 		t.Fatalf("fencepost: even without faults, %v", err)
 	}
 
-	cells, notes := config.Select(ended.AllCells(base.workload, base.sharedPartition(), base.topics(), config.Lengths))
+	cells, notes := config.Select(ended.AllCells(base.workload, base.sharedPartition(), base.topics(), config.Lengths()))
 	if base.hasWeakAcks() && !ended.CanLose(base.workload, base.hasAcks1()) {
-		notes = append(notes, fmt.Sprintf("not tried: a crash of the leader, which loses records because the client lacks acks=all; add %s.Brokers(3)", base.api))
+		notes = append(notes, "not tried: a crash of the leader, which loses records because the client lacks acks=all; add kafkatest.Brokers(3)")
 	}
 	for _, note := range notes {
 		t.Logf("fencepost: %s", note)
@@ -101,7 +104,7 @@ type settings = ended.Settings[kafkatest.Option]
 func configure(options []kafkatest.SweepOption) (*settings, timing) {
 	s, times := new(settings), virtualTiming
 	for _, option := range options {
-		option(s)
+		option(&s.Settings)
 	}
 	if s.RealTime {
 		times = realTiming

@@ -100,6 +100,7 @@ var sweeps = map[string]struct {
 	"acks=1":                   {produce: threeOrders(sendOnce, acks1...), only: lose, want: []string{"falsely acknowledged: ", "use acks=all", `kafkatest.SweepAllow("lose")`}},
 	"acks=1, allowed":          {produce: threeOrders(sendOnce, acks1...), only: lose, option: kafkatest.SweepAllow("lose"), passes: true},
 	"acks=1 in a second topic": {produce: withAudit(sendOnce, acks1...), broker: wide, only: lose, want: []string{`falsely acknowledged: with the fault "crash lose 500ms after produce topic=wide`}},
+	"acks=1 after acks=all":    {produce: withSecondProducer(acks1...), only: lose, want: []string{"falsely acknowledged: ", "acks=1"}},
 	"acks=all":                 {produce: duplicates, only: lose, want: []string{`SweepOnly("lose") matches no cell`}},
 
 	"forgets its sequence numbers": {produce: forgetsSequences(true), only: metadata, want: []string{

@@ -25,14 +25,14 @@ var (
 // limitOf returns the time after which the context of a cell ends.
 func limitOf(c cell.Cell, s *settings, base *result) time.Duration {
 	if !s.RealTime { // a generous limit costs nothing
-		return virtualTiming.slack + virtualTiming.outage + s.OutageIn(c) + time.Duration(base.workload.Produces)*2*max(s.Delay, virtualTiming.delay)
+		return virtualTiming.slack + virtualTiming.outage + s.Lengths().OutageIn(c) + time.Duration(base.workload.Produces)*2*max(s.Delay, virtualTiming.delay)
 	}
 	hits := 1
 	if c.Position == cell.Each {
 		hits = base.workload.Produces
 	}
 	// Each hit may cost a request timeout and a backoff. By default, a long outage is shorter than that.
-	return realTiming.slack + 2*base.took + s.OutageIn(c) + time.Duration(hits)*max(s.Delay, verdict.DefaultRetryTimeout)
+	return realTiming.slack + 2*base.took + s.Lengths().OutageIn(c) + time.Duration(hits)*max(s.Delay, verdict.DefaultRetryTimeout)
 }
 
 // realLimit is the real time after which a run in virtual time is abandoned. A usual run takes milliseconds.

@@ -8,7 +8,7 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/spf13/cobra"
 )
 
@@ -61,7 +61,7 @@ func (c *client) changeCluster(cmd *cobra.Command, path string) error {
 }
 
 // formatCluster returns a line for each broker and for each partition, without internal topics.
-func formatCluster(s fencepost.ClusterStatus) string {
+func formatCluster(s kafkatest.ClusterStatus) string {
 	var b strings.Builder
 	w := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
 	for _, n := range s.Brokers {

@@ -9,10 +9,10 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/recordbatch"
 	"github.com/fencepostmq/fencepost/internal/text"
 	"github.com/fencepostmq/fencepost/internal/web"
+	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -64,9 +64,9 @@ const (
 )
 
 // runDemo prints everything to out except the verdict, which it returns.
-func runDemo(ctx context.Context, out io.Writer, seed uint64) (v fencepost.Verdict, err error) {
-	acceptAnyStart := fencepost.UnknownProducer("accept") // or else showWrap would first have to send 2 billion records
-	b, err := fencepost.Run(fencepost.Seed(seed), fencepost.Topic(sequencesTopic, 1), fencepost.Topic(ordersTopic, 1), acceptAnyStart)
+func runDemo(ctx context.Context, out io.Writer, seed uint64) (v kafkatest.Verdict, err error) {
+	acceptAnyStart := kafkatest.UnknownProducer("accept") // or else showWrap would first have to send 2 billion records
+	b, err := kafkatest.Run(kafkatest.Seed(seed), kafkatest.Topic(sequencesTopic, 1), kafkatest.Topic(ordersTopic, 1), acceptAnyStart)
 	if err != nil {
 		return v, err
 	}
@@ -80,13 +80,13 @@ func runDemo(ctx context.Context, out io.Writer, seed uint64) (v fencepost.Verdi
 			return v, fmt.Errorf("the demo failed: %w", err)
 		}
 	}
-	return b.Verdict(context.WithoutCancel(ctx), fencepost.Query{Topics: []string{ordersTopic}, Final: true})
+	return b.Verdict(context.WithoutCancel(ctx), kafkatest.Query{Topics: []string{ordersTopic}, Final: true})
 }
 
 type demo struct {
 	ctx    context.Context
 	out    io.Writer
-	broker *fencepost.Broker
+	broker *kafkatest.Broker
 }
 
 // A demoBatch is a batch with a chosen epoch and chosen sequence numbers.

@@ -10,7 +10,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
@@ -18,6 +17,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/program/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/program/process"
 	"github.com/fencepostmq/fencepost/internal/sweep/report"
+	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
@@ -49,10 +49,10 @@ func showSweep(ctx context.Context, out io.Writer) error {
 	}
 	fmt.Fprint(out, "\nA billing service commits each order before it writes its ledger.\nThe sweep kills it around the commit:\n\n")
 	result, err := sweep.Run(ctx, sweep.Options{
-		Program:   spec.Program{Command: []string{self, "demo", "service"}, Inputs: []string{"orders=" + input}, Effects: `cat "$FENCEPOST_DIR/ledger"`},
+		Program:   spec.Program{Command: []string{self, "demo", "service"}, Dir: dir, Inputs: []string{"orders=" + input}, Effects: `cat "$FENCEPOST_DIR/ledger"`},
 		Selection: sweep.Selection{Only: []string{"offset_commit/*/kill"}}, Timers: demoTimers(),
 		Start: func(l stage.Launch) (play.Broker, error) {
-			return new(commonFlags).launch(l, func(string) bool { return false }, fencepost.Seed(defaultSweepSeed))
+			return new(commonFlags).launch(l, func(string) bool { return false }, kafkatest.Seed(defaultSweepSeed))
 		},
 	})
 	if err != nil || ctx.Err() != nil {

@@ -10,11 +10,11 @@ import (
 // outputOf runs a command line that has to succeed, and returns its standard output.
 func outputOf(t *testing.T, args ...string) string {
 	t.Helper()
-	var stdout, stderr strings.Builder
-	if code := run(t.Context(), args, &stdout, &stderr); code != exitOK {
-		t.Fatalf("fencepost %q: exit code %d\n%s", args, code, &stderr)
+	code, stdout, stderr := runCommand(t, args...)
+	if code != exitOK {
+		t.Fatalf("fencepost %q: exit code %d\n%s", args, code, stderr)
 	}
-	return stdout.String()
+	return stdout
 }
 
 // TestDocs checks that the binary has every page, that the list names it, and that each of its links is a command that works.

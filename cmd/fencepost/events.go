@@ -13,8 +13,8 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/text"
+	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/spf13/cobra"
 	"golang.org/x/term"
 )
@@ -55,7 +55,7 @@ func (c *client) listEvents(cmd *cobra.Command, path string) error {
 	if err != nil {
 		return err
 	}
-	var events []fencepost.Event
+	var events []kafkatest.Event
 	if err := json.Unmarshal(raw, &events); err != nil {
 		return err
 	}
@@ -123,7 +123,7 @@ func (c *client) followEvents(cmd *cobra.Command, path string) error {
 		if !ok {
 			continue
 		}
-		var e fencepost.Event
+		var e kafkatest.Event
 		if err := json.Unmarshal([]byte(data), &e); err != nil {
 			return fmt.Errorf("invalid event: %w", err)
 		}

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/text"
+	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/spf13/cobra"
 )
 
@@ -56,7 +56,7 @@ func newGroups() *cobra.Command {
 	return cmd
 }
 
-func formatGroup(g fencepost.Group) string {
+func formatGroup(g kafkatest.Group) string {
 	var b strings.Builder
 	if fmt.Fprintf(&b, "%s %s", text.Printable(g.Name), g.State); g.Type != "" {
 		fmt.Fprintf(&b, ", a %s group", g.Type)
@@ -98,14 +98,14 @@ func formatPartitions(byTopic map[string][]int32) string {
 }
 
 func newPositions() *cobra.Command {
-	return newListing(new(client), "positions", "List the offsets that each client last asked for", func(p fencepost.Position) string {
+	return newListing(new(client), "positions", "List the offsets that each client last asked for", func(p kafkatest.Position) string {
 		return fmt.Sprintf("client %q  %s-%d  offset %d\n", p.ClientID, text.Printable(p.Topic), p.Partition, p.Offset)
 	})
 }
 
 func newTransactions() *cobra.Command {
 	var c client
-	cmd := newListing(&c, "transactions", "List and abort open transactions", func(t fencepost.Transaction) string {
+	cmd := newListing(&c, "transactions", "List and abort open transactions", func(t kafkatest.Transaction) string {
 		return fmt.Sprintf("%s  producer %d, epoch %d, times out in %s: %s\n",
 			text.Printable(t.ID), t.ProducerID, t.Epoch, max(0, time.Until(t.Deadline)).Round(time.Second), formatPartitions(t.Partitions))
 	})

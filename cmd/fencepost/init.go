@@ -17,6 +17,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/flagtable"
 	"github.com/fencepostmq/fencepost/internal/sweep/guard/confine"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
+	"github.com/fencepostmq/fencepost/internal/sweep/program/workdir"
 	"github.com/fencepostmq/fencepost/internal/text"
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -67,6 +68,7 @@ Exit codes:
 	cmd.Flags().StringVar(&o.ComposeService, "compose-service", "", "`NAME`: use the variables of this compose service")
 	cmd.Flags().BoolVar(&o.Confines, "confine", true, flagtable.ConfineUsage)
 	cmd.Flags().StringArrayVar(&o.MayConnect, "may-connect", nil, flagtable.MayConnectUsage)
+	cmd.Flags().StringArrayVar(&o.MayWrite, "may-write", nil, flagtable.MayWriteUsage)
 	return cmd
 }
 
@@ -139,7 +141,7 @@ func lacksVariables() bool {
 }
 
 func describeProject(ctx context.Context, out *initOutput, o project.Options) (*project.Project, error) {
-	if err := confine.CheckAddresses(o.MayConnect); err != nil {
+	if err := cmp.Or(confine.CheckAddresses(o.MayConnect), workdir.CheckMayWrite(o.MayWrite)); err != nil {
 		return nil, err
 	}
 	if o.Confines {

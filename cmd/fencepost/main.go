@@ -15,7 +15,6 @@ import (
 	"slices"
 	"syscall"
 
-	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/fault"
 	"github.com/fencepostmq/fencepost/internal/gateway/upstream"
 	"github.com/fencepostmq/fencepost/internal/protect"
@@ -24,6 +23,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/text"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/fencepostmq/fencepost/internal/web"
+	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/spf13/cobra"
 )
 
@@ -102,7 +102,7 @@ func exitCodeOf(r verdict.Result) exitCode {
 
 // suggestion returns what to try after an error.
 func suggestion(err error, cmd *cobra.Command) string {
-	var listenErr *fencepost.ListenError
+	var listenErr *kafkatest.ListenError
 	var syntaxErr *fault.SyntaxError
 	var unreachable *unreachableError
 	var apiErr *web.Error

@@ -6,7 +6,7 @@ import (
 	"net/http"
 	"net/url"
 
-	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/spf13/cobra"
 )
 
@@ -41,7 +41,7 @@ fencepost docs input#records-from-your-producer`,
 				return err
 			}
 			for d.More() {
-				var r fencepost.Record
+				var r kafkatest.Record
 				if err := d.Decode(&r); err != nil {
 					return err
 				}

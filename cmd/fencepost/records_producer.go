@@ -2,18 +2,16 @@ package main
 
 import (
 	"context"
-	"slices"
 	"time"
 
-	"github.com/fencepostmq/fencepost"
-	"github.com/fencepostmq/fencepost/internal/sweep/dependency/originals"
 	"github.com/fencepostmq/fencepost/internal/sweep/guard/confine"
 	"github.com/fencepostmq/fencepost/internal/sweep/guard/otherserver"
-	"github.com/fencepostmq/fencepost/internal/sweep/guard/realdata"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/play/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/program/process"
+	"github.com/fencepostmq/fencepost/internal/sweep/program/workdir"
 	"github.com/fencepostmq/fencepost/internal/text"
+	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/spf13/cobra"
 )
 
@@ -31,7 +29,7 @@ func (f *saveFlags) checkConfinement(cmd *cobra.Command, producer []string) erro
 const flushGrace = 3 * time.Second
 
 // runProducer returns when the producer and its children have ended. Ctrl-C is no error.
-func (f *saveFlags) runProducer(cmd *cobra.Command, b *fencepost.Broker, topic string, producer []string) (err error) {
+func (f *saveFlags) runProducer(cmd *cobra.Command, b *kafkatest.Broker, topic string, producer []string) (err error) {
 	ctx, stop := untilHangup(cmd.Context())
 	defer stop()
 	for _, warning := range stage.EnvWarnings(f.env) {
@@ -40,15 +38,19 @@ func (f *saveFlags) runProducer(cmd *cobra.Command, b *fencepost.Broker, topic s
 	command := stage.CommandFor(b, spec.NewRunName(), producer, f.env)
 	command.Stdout, command.Stderr = cmd.OutOrStdout(), cmd.ErrOrStderr()
 	var refused <-chan process.Destination
-	files := originals.FindSQLite("", slices.Concat(realdata.NewIndex(realdata.Program{Env: f.env}).Paths(), producer)...)
+	f.project = workdir.NewProject(workdir.Options{MayWrite: f.mayWrite, IsConfined: f.confines, Warn: func(warning string) { tell(cmd, "%s", warning) }})
+	defer f.project.Close()
+	files, err := f.project.Open(workdir.AnyCopy)
+	if err != nil {
+		return err
+	}
+	defer files.Close()
+	command = files.Apply(command)
 	if f.confines {
 		if command.Gate, refused, err = confine.Guard(command.Tag, b.Addrs(), f.mayConnect, files); err != nil {
 			return err
 		}
 		defer command.Gate.Close()
-	} else {
-		watch := originals.Begin(ctx, func(warning string) { tell(cmd, "WARNING: %s", warning) }, originals.SQLiteFiles(files))
-		defer watch.End()
 	}
 	group, err := command.Start()
 	if err != nil {
@@ -77,7 +79,7 @@ func (f *saveFlags) runProducer(cmd *cobra.Command, b *fencepost.Broker, topic s
 }
 
 // awaitEnd waits for a reason to end the producer, and meanwhile names the refused servers.
-func (f *saveFlags) awaitEnd(ctx context.Context, cmd *cobra.Command, b *fencepost.Broker, topic string, producer *process.Group, refused <-chan process.Destination) {
+func (f *saveFlags) awaitEnd(ctx context.Context, cmd *cobra.Command, b *kafkatest.Broker, topic string, producer *process.Group, refused <-chan process.Destination) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	go func() {
@@ -103,6 +105,10 @@ func (f *saveFlags) awaitEnd(ctx context.Context, cmd *cobra.Command, b *fencepo
 
 // explain prints a refusal, and reports whether the producer has probably asked for Kafka.
 func (f *saveFlags) explain(cmd *cobra.Command, to process.Destination) (isBroker bool) {
+	if to.File != "" {
+		tell(cmd, "%s", confine.ExplainWrite(f.project, to))
+		return false
+	}
 	product := otherserver.KafkaProduct
 	if !otherserver.IsUsualPort(to.Address.Port()) {
 		product, _ = otherserver.Probe(context.Background(), to.Address)
@@ -111,17 +117,12 @@ func (f *saveFlags) explain(cmd *cobra.Command, to process.Destination) (isBroke
 	if !isBroker && confine.MayServeDownloads(to.Address, product) {
 		f.mayLackDownload = true
 	}
-	if to.File == "" {
-		f.lastRefused = to.String()
-	}
+	f.lastRefused = to.String()
 	tell(cmd, "%s", explainRefusal(to, isBroker))
 	return isBroker
 }
 
 func explainRefusal(to process.Destination, isBroker bool) string {
-	if to.File != "" {
-		return to.File + " is read-only for the producer, so that it keeps its content; if the producer writes there, give it the path of a copy outside this folder"
-	}
 	refusal := "refused a connection to " + to.String()
 	if to.Unreadable != "" {
 		return refusal + ", because " + to.Unreadable + "; to run such a program, add --confine=false"

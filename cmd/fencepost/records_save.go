@@ -10,14 +10,15 @@ import (
 	"os"
 	"slices"
 
-	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/recordfile"
 	"github.com/fencepostmq/fencepost/internal/server"
 	"github.com/fencepostmq/fencepost/internal/sweep/flagtable"
 	"github.com/fencepostmq/fencepost/internal/sweep/guard/confine"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/play/stage"
+	"github.com/fencepostmq/fencepost/internal/sweep/program/workdir"
 	"github.com/fencepostmq/fencepost/internal/text"
+	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/spf13/cobra"
 )
 
@@ -29,7 +30,9 @@ type saveFlags struct {
 	env        []string
 	confines   bool
 	mayConnect []string
+	mayWrite   []string
 
+	project         *workdir.Project
 	lastRefused     string // the address of a server
 	mayLackDownload bool   // see confine.Refusal.MayBeDownload
 }
@@ -42,6 +45,7 @@ func (f *saveFlags) register(cmd *cobra.Command) {
 	flags.StringArrayVar(&f.env, "env", nil, "`NAME=VALUE`: set a variable, such as 'BROKERS={brokers}'; repeatable")
 	flags.BoolVar(&f.confines, "confine", true, flagtable.ConfineUsage)
 	flags.StringArrayVar(&f.mayConnect, "may-connect", nil, flagtable.MayConnectUsage)
+	flags.StringArrayVar(&f.mayWrite, "may-write", nil, flagtable.MayWriteUsage)
 }
 
 const saveExample = "fencepost records orders --save orders.jsonl -- ./producer"
@@ -49,7 +53,7 @@ const saveExample = "fencepost records orders --save orders.jsonl -- ./producer"
 // checkArgs checks the command line of fencepost records, with or without --save.
 func (f *saveFlags) checkArgs(cmd *cobra.Command, args []string) error {
 	hasProducer := cmd.ArgsLenAtDash() == 1 && len(args) > 1
-	savesRecords := slices.ContainsFunc([]string{"save", "max", "listen", "env", "confine", "may-connect"}, cmd.Flags().Changed)
+	savesRecords := slices.ContainsFunc([]string{"save", "max", "listen", "env", "confine", "may-connect", "may-write"}, cmd.Flags().Changed)
 	if !hasProducer && !savesRecords {
 		return cobra.ExactArgs(1)(cmd, args)
 	}
@@ -64,7 +68,7 @@ func (f *saveFlags) checkArgs(cmd *cobra.Command, args []string) error {
 	if f.max < 1 || f.max > recordfile.MaxRecords {
 		return fmt.Errorf("invalid --max %d: want 1 to %d", f.max, recordfile.MaxRecords)
 	}
-	return cmp.Or(spec.CheckEnv(f.env), confine.CheckAddresses(f.mayConnect))
+	return cmp.Or(spec.CheckEnv(f.env), confine.CheckAddresses(f.mayConnect), workdir.CheckMayWrite(f.mayWrite))
 }
 
 // save runs a producer against a new broker, and writes the records of a topic to the file.
@@ -80,7 +84,7 @@ func (f *saveFlags) save(cmd *cobra.Command, topic string, producer []string) er
 		return err
 	}
 	// One partition keeps the order of all records. Some clients, such as franz-go, do not ask for a missing topic to be created.
-	b, err := fencepost.Run(fencepost.Topic(topic, 1), fencepost.Listen(cmp.Or(f.listen, "127.0.0.1:0")))
+	b, err := kafkatest.Run(kafkatest.Topic(topic, 1), kafkatest.Listen(cmp.Or(f.listen, "127.0.0.1:0")))
 	if err != nil {
 		return err
 	}
@@ -90,7 +94,7 @@ func (f *saveFlags) save(cmd *cobra.Command, topic string, producer []string) er
 		return err
 	}
 	used := &usedBroker{Broker: b}
-	used.Finish(context.Background()) // with acks=0, the last requests may still be on their way
+	server.Of(b).Finish(context.Background()) // with acks=0, the last requests may still be on their way
 	lines, count, err := committedLines(b, topic, f.max)
 	if err != nil {
 		return err
@@ -126,11 +130,11 @@ func committedLines(b stage.Broker, topic string, limit int) (lines []byte, coun
 	var out bytes.Buffer
 	encoder := json.NewEncoder(text.JSONWriter{Writer: &out})
 	errEnough := errors.New("enough records")
-	err = server.Of(b).Journal.ReadBack(topic, true).Records(context.Background(), func(r *fencepost.Record) error {
+	err = server.Of(b).Journal.ReadBack(topic, true).Records(context.Background(), func(r *kafkatest.Record) error {
 		if count == limit {
 			return errEnough
 		}
-		r.Partition = fencepost.AnyPartition // so the file fits a topic with any number of partitions
+		r.Partition = kafkatest.AnyPartition // so the file fits a topic with any number of partitions
 		if err := encoder.Encode(r); err != nil {
 			return err
 		}

@@ -11,10 +11,10 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/recordfile"
 	"github.com/fencepostmq/fencepost/internal/sweep/program/process"
 	"github.com/fencepostmq/fencepost/internal/testkit/servertest"
+	"github.com/fencepostmq/fencepost/kafkatest"
 )
 
 // saveRecords runs fencepost records --save. It returns the records of the file, or "no file", and what the command has printed.
@@ -84,7 +84,7 @@ func (f onOutput) Write(p []byte) (int, error) {
 }
 
 func TestSaveRecordsConfined(t *testing.T) {
-	own := fencepost.RunT(t)
+	own := kafkatest.RunT(t)
 	t.Run("where that is not possible", func(t *testing.T) {
 		code, _, stderr := runCommand(t, "records", "out", "--save", filepath.Join(t.TempDir(), "out.jsonl"), "--confine", "--", "docker", "run")
 		if code != exitError || !strings.Contains(stderr, "add --confine=false") {

@@ -85,7 +85,7 @@ func TestReportReplacesNoSource(t *testing.T) {
 				args := append(strings.Fields(command), "--report", c.report)
 				args = append(args, strings.Split(c.args, "|")...)
 				if !strings.Contains(c.args+"|", "--|") {
-					args = append(args, "--", "touch", "started")
+					args = append(args, "--may-write", ".", "--", "touch", "started")
 				}
 				if code, _, stderr := runCommand(t, args...); code != 2 || !strings.Contains(stderr, c.want) {
 					t.Errorf("exit code %d: %s", code, stderr)

@@ -14,6 +14,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/server"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
+	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/spf13/cobra"
 )
 
@@ -98,14 +99,14 @@ type session struct {
 }
 
 // start starts the broker and prints its addresses and fault rules to w. run is the name of the program's run.
-func (s session) start(cmd *cobra.Command, w io.Writer, run string, more ...fencepost.Option) (*fencepost.Broker, error) {
+func (s session) start(cmd *cobra.Command, w io.Writer, run string, more ...kafkatest.Option) (*kafkatest.Broker, error) {
 	options, err := s.flags.options(cmd, run)
 	if err != nil {
 		return nil, err
 	}
 	program := s.flags.addTo(s.flags.program.Options)
 	options = append(options, fencepost.CommandFlags(pageFlags(cmd.Flags(), program.Redactor())...))
-	b, err := fencepost.Run(append(options, more...)...)
+	b, err := kafkatest.Run(append(options, more...)...)
 	if err != nil {
 		return nil, err
 	}
@@ -163,7 +164,15 @@ func (s session) serve(cmd *cobra.Command) error {
 		end.cutShort = time.Now()
 	}
 	b.Close()
+	s.printSuiteSummary(b)
 	return s.report(report, b, end)
+}
+
+// printSuiteSummary prints the last line about the tests that a package has judged one by one. No report has it.
+func (s session) printSuiteSummary(b *kafkatest.Broker) {
+	if summary := server.Of(b).SuiteSummary; summary != nil && summary() != "" {
+		fmt.Fprintln(s.err, "fencepost: "+summary())
+	}
 }
 
 func onEOF(r io.Reader, f func()) {
@@ -181,7 +190,7 @@ type readyMessage struct {
 	Version          string `json:"version"`
 }
 
-func newReadyMessage(b *fencepost.Broker) readyMessage {
+func newReadyMessage(b *kafkatest.Broker) readyMessage {
 	r := readyMessage{BootstrapServers: b.Bootstrap(), Registry: b.RegistryURL(), CAFile: b.CAFile(), Seed: b.Seed(), Version: fencepost.Version()}
 	if b.HTTPAddr() != "" {
 		r.HTTP = "http://" + b.HTTPAddr()

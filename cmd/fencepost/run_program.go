@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/fault"
 	"github.com/fencepostmq/fencepost/internal/server"
 	"github.com/fencepostmq/fencepost/internal/sweep"
@@ -14,6 +13,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 	"github.com/fencepostmq/fencepost/internal/sweep/play/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/program/process"
+	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/spf13/cobra"
 )
 
@@ -49,7 +49,7 @@ func (s session) runProgram(cmd *cobra.Command, args []string) error {
 		return s.startFailed(err)
 	}
 	used := &usedBroker{Broker: b}
-	used.Finish(context.WithoutCancel(cmd.Context())) // signals went to the program, which decided when to end
+	server.Of(b).Finish(context.WithoutCancel(cmd.Context())) // signals went to the program, which decided when to end
 	return s.judge(cmd, used, ending{programCode: code})
 }
 
@@ -67,24 +67,11 @@ func needsSupervisor(p *sweep.Options) bool {
 	return describesInput || describesCalls
 }
 
-// A usedBroker tells the connections of a program from those that Finish opens itself.
-type usedBroker struct {
-	*fencepost.Broker
-	own int64 // connections that were opened during Finish
-}
-
-func (b *usedBroker) Finish(ctx context.Context) {
-	_, before := b.Connections()
-	b.Broker.Finish(ctx)
-	_, after := b.Connections()
-	b.own += after - before
-}
+// A usedBroker is the broker of a program.
+type usedBroker struct{ *kafkatest.Broker }
 
 // connected reports whether the program has opened a connection.
-func (b *usedBroker) connected() bool {
-	_, opened := b.Connections()
-	return opened > b.own
-}
+func (b *usedBroker) connected() bool { return server.Of(b).HasHadConnection() }
 
 // startFailed ends with the exit code of a shell if the program cannot be started.
 func (s session) startFailed(err error) error {
@@ -113,7 +100,7 @@ func (s session) supervise(cmd *cobra.Command) error {
 		o.Listen = f.listen[0]
 	}
 	o.Start = func(l stage.Launch) (play.Broker, error) {
-		b, err := f.launch(l, cmd.Flags().Changed, fencepost.AutoCreate(f.autoCreate), fencepost.Partitions(f.partitions))
+		b, err := f.launch(l, cmd.Flags().Changed, kafkatest.AutoCreate(f.autoCreate), kafkatest.Partitions(f.partitions))
 		if err == nil {
 			b.(sweptBroker).ClearFaults() // those of the scenario
 		}
@@ -123,7 +110,7 @@ func (s session) supervise(cmd *cobra.Command) error {
 	ctx, stop := untilHangup(cmd.Context())
 	defer stop()
 	result, err := sweep.Single(ctx, o, func(l stage.Launch) (_ play.Broker, err error) {
-		b.Broker, err = s.start(cmd, s.err, l.Run, stage.Traced, l.Protect, fencepost.OnKill(l.Kill), fencepost.OnPause(l.Pause))
+		b.Broker, err = s.start(cmd, s.err, l.Run, stage.Traced, l.Protect, kafkatest.OnKill(l.Kill), kafkatest.OnPause(l.Pause))
 		return b, err
 	}, s.out, s.err)
 	if err != nil {
@@ -138,12 +125,12 @@ func (s session) judge(cmd *cobra.Command, b *usedBroker, end ending) error {
 	connected := b.connected()
 	b.Close()
 	hasEffects := (s.flags.program.Effects != "" || len(s.flags.program.Dependencies) > 0) && connected
-	end.whyEmpty = func(v fencepost.Verdict, hasPassed bool) string {
+	end.whyEmpty = func(v kafkatest.Verdict, hasPassed bool) string {
 		hint := nothingStoredHint(v, hasPassed, connected, b.Faults())
 		if hint == "" || s.flags.records.none || hasEffects {
 			return ""
 		}
-		if err := b.UpstreamError(); err != nil {
+		if err := server.Of(b).Backend.Unreachable(); err != nil {
 			hint = describe(err, cmd)
 		}
 		if kept := stage.KeptBrokersHint(s.flags.program.Command); kept != "" && !connected && !s.flags.program.Managed() {

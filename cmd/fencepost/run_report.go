@@ -11,12 +11,12 @@ import (
 	"strings"
 	"time"
 
-	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/sweep/report"
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
 	"github.com/fencepostmq/fencepost/internal/text"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/fencepostmq/fencepost/internal/web"
+	"github.com/fencepostmq/fencepost/kafkatest"
 )
 
 // An ending is how a single run has ended.
@@ -25,11 +25,11 @@ type ending struct {
 	cutShort    time.Time // when the run was ended although a client may have been at work; zero if it was not
 
 	// whyEmpty says why the program has stored no record, or returns "". It is nil without a program.
-	whyEmpty func(v fencepost.Verdict, hasPassed bool) string
+	whyEmpty func(v kafkatest.Verdict, hasPassed bool) string
 }
 
 // report writes the result of a run to w, or to the file of --report. Its error is the exit code.
-func (s session) report(w io.Writer, b *fencepost.Broker, end ending) error {
+func (s session) report(w io.Writer, b *kafkatest.Broker, end ending) error {
 	s.watcher.stop()
 	v, err := s.flags.verdict(context.Background(), b)
 	if err != nil {
@@ -61,11 +61,12 @@ func (s session) report(w io.Writer, b *fencepost.Broker, end ending) error {
 }
 
 // conclude weighs the verdict, the outputs of the program and its exit code.
-func (s session) conclude(v fencepost.Verdict, unfired []fencepost.FaultStatus, end ending) (web.Conclusion, exitCode) {
+func (s session) conclude(v kafkatest.Verdict, unfired []kafkatest.FaultStatus, end ending) (web.Conclusion, exitCode) {
 	c, checks := web.Conclude(v, unfired), s.flags.expect.all != expectNothing
 	if s.program != nil {
 		c.Result, c.Details = verdict.Worse(c.Result, s.program.Result()), report.SingleText(s.program)
 	}
+	c.EndSuite(&v)
 	mayGoOn := slices.ContainsFunc(v.Topics, func(t verdict.Topic) bool { return t.Pending > 0 }) || s.program != nil && s.program.Unfinished > 0
 	switch {
 	case !checks:
@@ -101,12 +102,14 @@ func (s session) explainEmpty(c *web.Conclusion, hint string, fails bool) {
 }
 
 // nothingStoredHint says why no record is stored. It returns "" if there are records, or if none were expected.
-func nothingStoredHint(v fencepost.Verdict, hasPassed, connected bool, faults []fencepost.FaultStatus) string {
-	fired := slices.IndexFunc(faults, func(f fencepost.FaultStatus) bool { return f.Fired > 0 && !f.Rule.IsObserver() })
+func nothingStoredHint(v kafkatest.Verdict, hasPassed, connected bool, faults []kafkatest.FaultStatus) string {
+	fired := slices.IndexFunc(faults, func(f kafkatest.FaultStatus) bool { return f.Fired > 0 && !f.Rule.IsObserver() })
 	switch {
 	case v.WasReset() && !v.Stored(): // the records before it have had their verdict
 		return ""
 	case verdict.OnlyConsumed(&v):
+		return ""
+	case v.Suite != nil && connected && len(v.Ignored) == 0: // its tests need not store anything
 		return ""
 	case v.Produced():
 		if hasPassed && !v.Stored() {
@@ -130,7 +133,7 @@ func nothingStoredHint(v fencepost.Verdict, hasPassed, connected bool, faults []
 }
 
 // secrets returns what the report of a run must not show.
-func (s session) secrets(v fencepost.Verdict) *text.Redactor {
+func (s session) secrets(v kafkatest.Verdict) *text.Redactor {
 	names := slices.Clone(v.Ignored)
 	for _, topic := range v.Topics {
 		names = append(names, topic.Name)
@@ -145,7 +148,7 @@ func (s session) secrets(v fencepost.Verdict) *text.Redactor {
 	return o.Redactor().Names(names...)
 }
 
-func (s session) writeFile(v fencepost.Verdict, c web.Conclusion) error {
+func (s session) writeFile(v kafkatest.Verdict, c web.Conclusion) error {
 	f, err := os.Create(s.flags.reportFile)
 	if err == nil {
 		err = errors.Join(s.write(f, v, c), f.Close())
@@ -156,7 +159,7 @@ func (s session) writeFile(v fencepost.Verdict, c web.Conclusion) error {
 	return nil
 }
 
-func (s session) write(w io.Writer, r fencepost.Verdict, c web.Conclusion) error {
+func (s session) write(w io.Writer, r kafkatest.Verdict, c web.Conclusion) error {
 	v := struct {
 		web.Verdict
 		Program *result.SingleResult `json:"program,omitempty"`

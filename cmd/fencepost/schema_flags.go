@@ -4,6 +4,7 @@ import (
 	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/schema"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare/naming"
+	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/spf13/pflag"
 )
 
@@ -20,7 +21,7 @@ func (f *schemaFlags) register(flags *pflag.FlagSet) {
 }
 
 // options returns the options of a broker that serves its own registry, at listen unless that is "".
-func (f *schemaFlags) options(listen, run string) (o []fencepost.Option) {
+func (f *schemaFlags) options(listen, run string) (o []kafkatest.Option) {
 	if f.registry {
 		o = append(o, fencepost.Registry())
 	}

@@ -14,7 +14,6 @@ import (
 	configs "github.com/fencepostmq/fencepost/internal/broker/config"
 	"github.com/fencepostmq/fencepost/internal/project"
 	"github.com/fencepostmq/fencepost/internal/scenario"
-	"github.com/fencepostmq/fencepost/internal/server"
 	"github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/flagtable"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
@@ -22,6 +21,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/program/process"
 	"github.com/fencepostmq/fencepost/internal/sweep/report"
 	"github.com/fencepostmq/fencepost/internal/text"
+	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/spf13/cobra"
 )
 
@@ -163,18 +163,18 @@ func (f *sweepFlags) sweepOptions(changed func(string) bool) (o sweep.Options, e
 		}
 	}
 	o.Start = func(l stage.Launch) (play.Broker, error) {
-		return f.launch(l, changed, fencepost.Seed(defaultSweepSeed))
+		return f.launch(l, changed, kafkatest.Seed(defaultSweepSeed))
 	}
 	return f.addTo(o), nil
 }
 
 // launch starts the broker of one run. Flags override the defaults.
-func (f *commonFlags) launch(l stage.Launch, changed func(string) bool, defaults ...fencepost.Option) (play.Broker, error) {
+func (f *commonFlags) launch(l stage.Launch, changed func(string) bool, defaults ...kafkatest.Option) (play.Broker, error) {
 	options := slices.Concat(l.Options(fencepost.HTTP), defaults, f.schemas.options("", l.Run), f.options(changed, l.Run))
 	for _, address := range l.Listen {
-		options = append(options, fencepost.Listen(address))
+		options = append(options, kafkatest.Listen(address))
 	}
-	b, err := fencepost.Run(options...)
+	b, err := kafkatest.Run(options...)
 	if err != nil {
 		return nil, err
 	}
@@ -191,11 +191,11 @@ func (f *commonFlags) allBrokerConfigs() []string {
 
 // A sweptBroker is a broker whose verdict follows the flags.
 type sweptBroker struct {
-	*fencepost.Broker
+	*kafkatest.Broker
 	flags *commonFlags
 }
 
-func (b sweptBroker) Verdict(ctx context.Context, _ ...fencepost.Query) (fencepost.Verdict, error) {
+func (b sweptBroker) Verdict(ctx context.Context, _ ...kafkatest.Query) (kafkatest.Verdict, error) {
 	return b.flags.verdict(ctx, b.Broker)
 }
 
@@ -231,7 +231,7 @@ func (f *sweepFlags) sweep(cmd *cobra.Command, args []string) error {
 	p := progress{w: cmd.ErrOrStderr()}
 	settings := f.allBrokerConfigs()
 	o.Secrets = append(o.Secrets, configs.Secrets(settings)...)
-	for _, warning := range (&server.Config{BrokerConfigs: settings}).Warnings() { // the brokers of a sweep have no log
+	for _, warning := range configs.Warnings(settings, false) { // the brokers of a sweep have no log
 		p.show(sweep.Progress{Note: warning})
 	}
 	o.Progress, o.IsCrowded = p.show, new(process.Load).IsCrowded
@@ -250,8 +250,8 @@ func (f *sweepFlags) sweep(cmd *cobra.Command, args []string) error {
 		result.TestWith = text.ShellLine(result.RedactCommand(outageCommand(cmd.Flags(), args, only, outage))...)
 	}
 	if q := result.Question; q != nil {
-		q.Allow = text.ShellLine(result.RedactCommand(answerCommand(cmd.Flags(), args, q, "--allow"))...)
-		q.Forbid = text.ShellLine(result.RedactCommand(answerCommand(cmd.Flags(), args, q, "--forbid"))...)
+		q.Allow = text.ShellLine(result.RedactCommand(answerCommand(cmd.Flags(), args, q.IfRight()))...)
+		q.Forbid = text.ShellLine(result.RedactCommand(answerCommand(cmd.Flags(), args, q.IfBug()))...)
 	}
 	return f.conclude(cmd, result, p.withoutNotes(err))
 }

@@ -52,7 +52,7 @@ var flagUses = map[string]string{
 	"signal": "++++++", "instances=2": "ww+xxx", "listen": "++++++", "scenario": "++++++", "exit-on-eof": "++++xx",
 
 	"dependency=API=stub": ">+++++", "calls=POST /charges": "x+++w+", "calls-key=Key": "x+++w+", "effects=echo done": ">+++w+",
-	"copy": "x+++++", "allow-foreign-writes": "w+++++", "confine": "++++++", "may-connect": "++++++", "may-change=out": "++++++",
+	"copy": "x+++++", "allow-foreign-writes": "w+++++", "confine": "++++++", "may-connect": "++++++", "may-write": "++++++", "may-change=out": "++++++",
 
 	"list": "++++xx", "only=*": "++++xx", "repeat=2": "++++xx", "max-kinds=5": "ww++xx", "disturb=true": "xw+xxx", "response=API=DIR/in.jsonl": "xw++xx", "delay=1s": "++wwxx", "outage=1s": "++wwxx",
 

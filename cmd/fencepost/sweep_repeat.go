@@ -24,12 +24,17 @@ func (f *sweepFlags) repeatCommand(flags *pflag.FlagSet, args []string, r *resul
 	needsSweep := f.program.Requests != "" || len(f.program.Processes) > 0 || f.program.Outage > 0 // a single run lacks these flags
 	// A single run is not confined, so it would reach what the sweep has refused.
 	wasRefused := slices.ContainsFunc(r.Notes, func(n note.Note) bool { return n.Name == note.Refused })
+	// A single run works in the user's folder, so it would change what the runs have changed in their copies.
+	needsGuard := wasRefused || r.ChangesFiles
 	// The single run gets --records, which would turn what is undecided into a failure.
 	isUnproven := finding.IsOpen || finding.ForbiddenBy != ""
-	if isCompared || isUnproven || needsSweep || wasRefused || f.hasSection || r.Attached {
+	if isCompared || isUnproven || needsSweep || needsGuard || f.hasSection || r.Attached {
 		return sweepWords(slices.Concat(repeatFlags(r.RepeatOf(finding)), givenFlags(flags, notRepeated...)), args)
 	}
-	words := append([]string{"fencepost", "--seed", fmt.Sprint(r.Seed)}, givenFlags(flags, slices.Concat(notRepeated, []string{"seed", "records", "parallel", "delay", "instances", "repeat", "plain-starts", "max-kinds", "confine", "may-connect"})...)...)
+	words := append([]string{"fencepost", "--seed", fmt.Sprint(r.Seed)}, givenFlags(flags, slices.Concat(notRepeated, []string{"seed", "records", "parallel", "delay", "instances", "repeat", "plain-starts", "max-kinds", "confine", "may-connect", "may-write"})...)...)
+	if len(r.TwoPartitions) > 0 {
+		words = append(words, "--partitions", "2")
+	}
 	for _, topic := range slices.Sorted(maps.Keys(r.Workload.Records)) {
 		if !strings.Contains(topic, r.RunName) { // else the topic has another name in each run
 			words = append(words, "--records", fmt.Sprintf("%s=%d", topic, r.Workload.Records[topic]))
@@ -44,9 +49,9 @@ func outageCommand(flags *pflag.FlagSet, args, only []string, outage time.Durati
 	return sweepWords(slices.Concat(repeatFlags(result.Repeat{Only: only}), []string{"--outage", text.Duration(outage)}, given), args)
 }
 
-// answerCommand returns the whole sweep again, with the values of its question after a flag.
-func answerCommand(flags *pflag.FlagSet, args []string, q *result.Question, flag string) []string {
-	return sweepWords(append(q.Flags(flag), givenFlags(flags, "output", "progress", "exit-on-eof")...), args)
+// answerCommand returns the whole sweep again, with the flags of an answer.
+func answerCommand(flags *pflag.FlagSet, args, answer []string) []string {
+	return sweepWords(append(answer, givenFlags(flags, "output", "progress", "exit-on-eof")...), args)
 }
 
 func sweepWords(flags, args []string) []string {

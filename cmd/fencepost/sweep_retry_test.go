@@ -29,7 +29,7 @@ func TestRetryWithNewTimestamp(t *testing.T) {
 	})
 	t.Run("nor in the command that repeats the cell", func(t *testing.T) {
 		t.Parallel()
-		_, stdout, stderr := runCommand(t, "sweep", "--only", "produce/after/disconnect/each", "--output", "json", "--", os.Args[0], "resender")
+		_, stdout, stderr := runCommand(t, "sweep", "--topic", "out:1", "--only", "produce/after/disconnect/each", "--output", "json", "--", os.Args[0], "resender")
 		var r result.Result
 		if err := json.Unmarshal([]byte(stdout), &r); err != nil || len(r.Findings) != 1 {
 			t.Fatalf("error %v: %s%s", err, stdout, stderr)
@@ -40,6 +40,13 @@ func TestRetryWithNewTimestamp(t *testing.T) {
 		isEachTwice := strings.Count(report, "probably duplicated") == 3 && strings.Contains(report, `offsets 4 and 5 hold value "o-2"`)
 		if code != exitFailed || !isEachTwice || !strings.Contains(report, r.Cells[0].Report) {
 			t.Errorf("the cell:\n%s\n%s, exit code %d:\n%s", r.Cells[0].Report, r.Findings[0].Repeat, code, report)
+		}
+	})
+	t.Run("which has the sweep's partitions", func(t *testing.T) {
+		t.Parallel()
+		_, stdout, stderr := runCommand(t, "sweep", "--only", "produce/after/disconnect/each", "--", os.Args[0], "resender")
+		if !strings.Contains(stdout, "repeat with: fencepost --seed 42 --partitions 2 ") {
+			t.Error(stdout, stderr)
 		}
 	})
 	t.Run("is attempt 1 in a user's rule", func(t *testing.T) {

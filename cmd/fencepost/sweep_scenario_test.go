@@ -67,7 +67,7 @@ func TestScenarioKeys(t *testing.T) {
 		"timeout": {"5m"}, "wait": {"10s"}, "outage": {"6m"}, "parallel": {"4"}, "last": {"totals=sum", "counts"}, "given-up": {"FAILED", "orders.parked"},
 		"expect": {"at-least-once", "ledger=exactly-once"}, "only": {"kill", "pause"}, "allow": {"*/outage", "kill=duplicated"}, "forbid": {"stale", "blocked"},
 		"requests-key": {"params.request_id", "X-Request-Id"}, "requests-env": {"dev"}, "requests-var": {"host=127.0.0.1:{port:web}", "items=1,2"},
-		"confine": {"false"}, "may-change": {"audit", "billing"}, "may-connect": {"localhost:8081", "[::1]:4317"},
+		"confine": {"false"}, "may-change": {"audit", "billing"}, "may-connect": {"localhost:8081", "[::1]:4317"}, "may-write": {"coverage", "/var/log/billing"},
 		"requests": {"orders.http"}, "retry": {"true"}, "plain-starts": {"true"}, "verbose": {"true"}, "allow-foreign-writes": {"true"}, "copy": {"DB", "AUDIT"}, "response": {"PAYMENTS=rejected.json", "SEARCH=429.txt"},
 	}
 	none, _ := parseSweep(t, "")

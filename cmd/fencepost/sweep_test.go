@@ -16,7 +16,9 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/play/stage"
 	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
+	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/google/go-cmp/cmp"
+	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
@@ -118,7 +120,7 @@ func TestSweepUpstream(t *testing.T) {
 				}
 				return strings.Join(cells, "\n")
 			}
-			cluster := fencepost.RunT(t)
+			cluster := kafkatest.RunT(t)
 			if diff := cmp.Diff(sweep(), sweep("--upstream", cluster.Addr())); diff != "" {
 				t.Errorf("(-in memory +upstream)\n%s", diff)
 			}
@@ -135,7 +137,7 @@ func TestSweepArgumentBeforeDashes(t *testing.T) {
 
 // TestWrongAdvertisedAddress runs a program in front of a cluster whose broker advertises an address where nothing listens.
 func TestWrongAdvertisedAddress(t *testing.T) {
-	cluster := fencepost.RunT(t, fencepost.Listen("127.0.0.1:0=127.0.0.1:1"))
+	cluster := kafkatest.RunT(t, kafkatest.Listen("127.0.0.1:0=127.0.0.1:1"))
 	t.Setenv("FENCEPOST_CELL", "none")
 	t.Setenv(deliveryTimeout, "500ms")
 	for _, args := range [][]string{nil, {"sweep"}} {
@@ -155,11 +157,37 @@ func TestWrongAdvertisedAddress(t *testing.T) {
 
 // TestUpstreamServesHTTP checks that this mistake has a message, although the request to the server is cancelled.
 func TestUpstreamServesHTTP(t *testing.T) {
-	web := fencepost.RunT(t, fencepost.HTTP("127.0.0.1:0"))
+	web := kafkatest.RunT(t, fencepost.HTTP("127.0.0.1:0"))
 	var stdout, stderr bytes.Buffer
 	code := run(t.Context(), []string{"--upstream", web.HTTPAddr(), "--check"}, &stdout, &stderr)
 	if code != exitError || !strings.Contains(stderr.String(), "serves HTTP, not Kafka\ntry: ") {
 		t.Errorf("exit code %d: %s", code, &stderr)
+	}
+}
+
+func TestTopicReplacesThatOfScenario(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "scenario.yaml")
+	if err := os.WriteFile(file, []byte("topics:\n  - name: orders\n  - name: audit\n    partitions: 2\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	f, flags := parseSweepFlags(t, "--scenario", file, "--topic", "orders:3")
+	o, err := f.sweepOptions(flags.Changed)
+	if err != nil {
+		t.Fatal(err)
+	}
+	b, err := o.Start(stage.Launch{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer b.Close()
+	client, err := kgo.NewClient(kgo.SeedBrokers(b.Bootstrap()))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer client.Close()
+	topics, err := kadm.NewClient(client).ListTopics(t.Context())
+	if err != nil || len(topics["orders"].Partitions) != 3 || len(topics["audit"].Partitions) != 2 {
+		t.Errorf("got %v, %v, want 3 partitions of orders and 2 of audit", topics, err)
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/testkit/servertest"
+	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
@@ -22,7 +23,7 @@ func TestNamesStayText(t *testing.T) {
 	logger.Sugar().Infow("a client", "id", name)
 	checkText(t, "the log", log.String())
 
-	b := fencepost.RunT(t, fencepost.HTTP("127.0.0.1:0"), fencepost.Topic("orders", 1), fencepost.Identity("value"))
+	b := kafkatest.RunT(t, fencepost.HTTP("127.0.0.1:0"), kafkatest.Topic("orders", 1), kafkatest.Identity("value"))
 	defer http.DefaultClient.CloseIdleConnections()
 	client, err := kgo.NewClient(kgo.SeedBrokers(b.Addr()), kgo.ClientID(name), kgo.ConsumerGroup(name), kgo.ConsumeTopics("orders"))
 	if err != nil {

@@ -7,18 +7,18 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/server"
 	"github.com/fencepostmq/fencepost/internal/server/listener/certificate"
+	"github.com/fencepostmq/fencepost/kafkatest"
 )
 
 // tlsOptions returns the options for --tls and --tls-client-ca.
-func (f *commonFlags) tlsOptions(changed func(flag string) bool) (o []fencepost.Option) {
+func (f *commonFlags) tlsOptions(changed func(flag string) bool) (o []kafkatest.Option) {
 	switch {
 	case f.tls == tlsAuto:
-		o = append(o, fencepost.TLS())
+		o = append(o, kafkatest.TLS())
 	case changed("tls"):
-		o = append(o, fencepost.TLS(strings.Split(f.tls, ",")...))
+		o = append(o, kafkatest.TLS(strings.Split(f.tls, ",")...))
 	}
 	if changed("tls-client-ca") {
 		o = append(o, f.requireClientCertificates)
@@ -39,5 +39,5 @@ func (f *commonFlags) requireClientCertificates(c *server.Config) error {
 	if !authorities.AppendCertsFromPEM(data) {
 		return fmt.Errorf("--tls-client-ca: %s has no valid certificate: want PEM, with -----BEGIN CERTIFICATE-----", f.tlsClientCA)
 	}
-	return fencepost.TLSConfig(&tls.Config{ClientAuth: tls.RequireAndVerifyClientCert, ClientCAs: authorities})(c)
+	return kafkatest.TLSConfig(&tls.Config{ClientAuth: tls.RequireAndVerifyClientCert, ClientCAs: authorities})(c)
 }

@@ -1,24 +1,23 @@
 package main
 
 import (
-	"bytes"
 	"strings"
 	"testing"
 
 	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 // printedBy runs the command, and returns all that it has printed.
 func printedBy(t *testing.T, args ...string) string {
 	t.Helper()
-	var stdout, stderr bytes.Buffer
-	run(t.Context(), args, &stdout, &stderr)
-	return stdout.String() + stderr.String()
+	_, stdout, stderr := runCommand(t, args...)
+	return stdout + stderr
 }
 
 func TestVerdictAfterAbortByHand(t *testing.T) {
-	b, err := fencepost.Run(fencepost.Topic("out", 1), fencepost.HTTP("127.0.0.1:0"))
+	b, err := kafkatest.Run(kafkatest.Topic("out", 1), fencepost.HTTP("127.0.0.1:0"))
 	must(err)
 	defer b.Close()
 	t.Setenv("KAFKA_BOOTSTRAP_SERVERS", b.Addr())

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
+	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
@@ -16,7 +16,7 @@ import (
 // clusterInUse returns a cluster with one record in a topic, and the group billing, which has not read it.
 // state returns the log end offset and the committed offset.
 func clusterInUse(t *testing.T, topic string) (address string, state func() [2]int64) {
-	b := fencepost.RunT(t, fencepost.Topic(topic, 1), fencepost.Expect("at-least-once"))
+	b := kafkatest.RunT(t, kafkatest.Topic(topic, 1), kafkatest.Expect("at-least-once"))
 	client, err := kgo.NewClient(kgo.SeedBrokers(b.Addr()))
 	must(err)
 	t.Cleanup(client.Close)

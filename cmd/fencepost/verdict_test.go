@@ -5,10 +5,11 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/kafkatest"
 )
 
 func TestVerdictSaysWhereIdentityGoes(t *testing.T) {
-	b, err := fencepost.Run(fencepost.Topic("out", 1), fencepost.HTTP("127.0.0.1:0"), fencepost.Fault("error INVALID_RECORD after produce"))
+	b, err := kafkatest.Run(kafkatest.Topic("out", 1), fencepost.HTTP("127.0.0.1:0"), kafkatest.Fault("error INVALID_RECORD after produce"))
 	must(err)
 	defer b.Close()
 	t.Setenv("KAFKA_BOOTSTRAP_SERVERS", b.Addr())

@@ -7,9 +7,10 @@ import (
 	"sync"
 	"time"
 
-	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/internal/server"
 	"github.com/fencepostmq/fencepost/internal/text"
 	"github.com/fencepostmq/fencepost/internal/verdict/journal"
+	"github.com/fencepostmq/fencepost/kafkatest"
 )
 
 // maxWatchedLines is the number of events that get a line in one second.
@@ -21,9 +22,9 @@ type watcher struct {
 	printer sync.WaitGroup
 }
 
-func (w *watcher) start(ctx context.Context, b *fencepost.Broker, to io.Writer) {
+func (w *watcher) start(ctx context.Context, b *kafkatest.Broker, to io.Writer) {
 	ctx, w.cancel = context.WithCancel(ctx)
-	events := b.WatchFaultsAndRejections(ctx)
+	events := server.Of(b).Journal.SubscribeToFaultsAndRejections(ctx)
 	w.printer.Go(func() { printFaults(to, events) })
 }
 
@@ -35,7 +36,7 @@ func (w *watcher) stop() {
 	}
 }
 
-func printFaults(w io.Writer, events <-chan fencepost.Event) {
+func printFaults(w io.Writer, events <-chan kafkatest.Event) {
 	var shown, hidden uint64
 	endSecond := func() {
 		if hidden > 0 {
@@ -63,7 +64,7 @@ func printFaults(w io.Writer, events <-chan fencepost.Event) {
 	}
 }
 
-func faultLine(e *fencepost.Event) string {
+func faultLine(e *kafkatest.Event) string {
 	what, subject := "sent again", e.API
 	switch {
 	case e.Result.Outcome == journal.Duplicate:
@@ -81,7 +82,7 @@ func faultLine(e *fencepost.Event) string {
 	return fmt.Sprintf("fencepost: %s: %s, %s; %s", what, subject, e.ResultText(), e.ResponseText())
 }
 
-func describeBatch(e *fencepost.Event) string {
+func describeBatch(e *kafkatest.Event) string {
 	partition := fmt.Sprintf("%s-%d", e.Topic, e.Partition)
 	if e.Topic == "" {
 		partition = "an unknown topic id"

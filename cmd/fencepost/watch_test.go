@@ -5,13 +5,13 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 func TestWatcher(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := fencepost.RunT(t, fencepost.InMemory(), fencepost.Topic("orders", 1), fencepost.Fault("disconnect after produce nth=2"))
+		b := kafkatest.RunT(t, kafkatest.InMemory(), kafkatest.Topic("orders", 1), kafkatest.Fault("disconnect after produce nth=2"))
 		var out strings.Builder
 		var w watcher
 		w.start(t.Context(), b, &out)
@@ -36,7 +36,7 @@ func TestWatcher(t *testing.T) {
 
 func TestWatcherShowsRejectedBatches(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := fencepost.RunT(t, fencepost.InMemory(), fencepost.Topic(sequencesTopic, 1), fencepost.Fault("delay 1s before produce nth=3"))
+		b := kafkatest.RunT(t, kafkatest.InMemory(), kafkatest.Topic(sequencesTopic, 1), kafkatest.Fault("delay 1s before produce nth=3"))
 		var out strings.Builder
 		var w watcher
 		w.start(t.Context(), b, &out)
@@ -62,9 +62,9 @@ func TestWatcherShowsRejectedBatches(t *testing.T) {
 
 func TestWatcherLimitsItsLines(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		events := make(chan fencepost.Event, 100)
+		events := make(chan kafkatest.Event, 100)
 		for range cap(events) {
-			events <- fencepost.Event{Missed: 1}
+			events <- kafkatest.Event{Missed: 1}
 		}
 		close(events)
 		var out strings.Builder

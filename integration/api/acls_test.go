@@ -5,7 +5,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -22,12 +21,12 @@ func asUser(name string) kgo.Opt {
 	return kgo.SASL(plain.Auth{User: name, Pass: "secret"}.AsMechanism())
 }
 
-func allowOn(topic, user string, op kmsg.ACLOperation) fencepost.ACL {
-	return fencepost.ACL{User: user, Operation: op, Resource: kmsg.ACLResourceTypeTopic, Name: topic}
+func allowOn(topic, user string, op kmsg.ACLOperation) kafkatest.ACL {
+	return kafkatest.ACL{User: user, Operation: op, Resource: kmsg.ACLResourceTypeTopic, Name: topic}
 }
 
 // wantWrite writes a record with a new client, and compares the error.
-func wantWrite(t *testing.T, b *fencepost.Broker, topic string, want error, options ...kgo.Opt) {
+func wantWrite(t *testing.T, b *kafkatest.Broker, topic string, want error, options ...kgo.Opt) {
 	t.Helper()
 	err := newClient(t, b, options...).ProduceSync(t.Context(), &kgo.Record{Topic: topic, Value: []byte("paid")}).FirstErr()
 	if !errors.Is(err, want) {
@@ -49,7 +48,7 @@ func TestACLs(t *testing.T) {
 }
 
 func TestACLsDoNotRestrictTheTest(t *testing.T) {
-	b := fencepost.RunT(t, fencepost.Topic("orders", 1), fencepost.ACLs())
+	b := kafkatest.RunT(t, kafkatest.Topic("orders", 1), kafkatest.ACLs())
 	if err := b.Write(t.Context(), "orders", "paid"); err != nil {
 		t.Fatal(err)
 	}
@@ -62,10 +61,10 @@ func TestACLsDoNotRestrictTheTest(t *testing.T) {
 }
 
 func TestACLPrincipals(t *testing.T) {
-	topics := []fencepost.Option{fencepost.Topic("orders", 1), fencepost.Topic("audit", 1)}
+	topics := []kafkatest.Option{kafkatest.Topic("orders", 1), kafkatest.Topic("audit", 1)}
 	t.Run("a client certificate", func(t *testing.T) {
 		ca := newTestCA(t)
-		b := fencepost.RunT(t, append(topics, fencepost.TLSConfig(ca.mutual()), fencepost.ACLs(
+		b := kafkatest.RunT(t, append(topics, kafkatest.TLSConfig(ca.mutual()), kafkatest.ACLs(
 			allowOn("orders", "CN=billing", kmsg.ACLOperationWrite), allowOn("audit", "ANONYMOUS", kmsg.ACLOperationWrite)))...)
 		wantWrite(t, b, "orders", nil, kgo.DialTLSConfig(presenting(b, ca.client)))
 		wantWrite(t, b, "audit", kerr.TopicAuthorizationFailed, kgo.DialTLSConfig(presenting(b, ca.client)))
@@ -73,7 +72,7 @@ func TestACLPrincipals(t *testing.T) {
 	t.Run("no authentication, in memory", func(t *testing.T) {
 		local := allowOn("orders", "ANONYMOUS", kmsg.ACLOperationWrite)
 		local.Host = "127.0.0.1"
-		b := fencepost.RunT(t, append(topics, fencepost.InMemory(), fencepost.ACLs(local))...)
+		b := kafkatest.RunT(t, append(topics, kafkatest.InMemory(), kafkatest.ACLs(local))...)
 		wantWrite(t, b, "orders", nil, kgo.Dialer(b.Dial))
 		wantWrite(t, b, "audit", kerr.TopicAuthorizationFailed, kgo.Dialer(b.Dial))
 	})
@@ -81,10 +80,10 @@ func TestACLPrincipals(t *testing.T) {
 
 func TestACLBrokerConfigs(t *testing.T) {
 	core, logs := observer.New(zap.WarnLevel)
-	b := fencepost.RunT(t, fencepost.Topic("orders", 1), fencepost.Topic("audit", 1), fencepost.Log(zap.New(core)),
-		fencepost.SASL("admin", "secret"), fencepost.SASL("billing", "secret"),
-		fencepost.BrokerConfig(standardAuthorizer), fencepost.BrokerConfig("super.users=User:CN=a,O=b; User:admin"),
-		fencepost.BrokerConfig("allow.everyone.if.no.acl.found=true"))
+	b := kafkatest.RunT(t, kafkatest.Topic("orders", 1), kafkatest.Topic("audit", 1), kafkatest.Log(zap.New(core)),
+		kafkatest.SASL("admin", "secret"), kafkatest.SASL("billing", "secret"),
+		kafkatest.BrokerConfig(standardAuthorizer), kafkatest.BrokerConfig("super.users=User:CN=a,O=b; User:admin"),
+		kafkatest.BrokerConfig("allow.everyone.if.no.acl.found=true"))
 	createACL(t, newClient(t, b, asUser("admin")), "audit", "User:auditor")
 	wantWrite(t, b, "orders", nil, asUser("billing"))
 	wantWrite(t, b, "audit", kerr.TopicAuthorizationFailed, asUser("billing"))
@@ -107,8 +106,8 @@ func createACL(t *testing.T, cl *kgo.Client, topic, principal string) {
 }
 
 func TestACLsBetweenTests(t *testing.T) {
-	s := startSeries(t, fencepost.SASL("admin", "secret"), fencepost.Superuser("admin"), fencepost.SASL("billing", "secret"),
-		fencepost.Topic("audit", 1), fencepost.ACLs(allowOn("orders", "billing", kmsg.ACLOperationWrite)))
+	s := startSeries(t, kafkatest.SASL("admin", "secret"), kafkatest.Superuser("admin"), kafkatest.SASL("billing", "secret"),
+		kafkatest.Topic("audit", 1), kafkatest.ACLs(allowOn("orders", "billing", kmsg.ACLOperationWrite)))
 	createACL(t, newClient(t, s.b, asUser("admin")), "audit", "User:billing")
 	s.request("POST", "/reset", "")
 	wantWrite(t, s.b, "audit", nil, asUser("billing"))
@@ -121,8 +120,8 @@ func TestACLsBetweenTests(t *testing.T) {
 
 // A client that may describe a topic sends its batch, which the broker rejects beside an accepted one.
 func TestVerdictOfDeniedBatch(t *testing.T) {
-	b := fencepost.RunT(t, fencepost.Topic("orders", 1), fencepost.Topic("audit", 1), fencepost.Fault("disconnect after produce"),
-		fencepost.ACLs(allowOn("orders", "*", kmsg.ACLOperationWrite), allowOn("audit", "*", kmsg.ACLOperationDescribe)))
+	b := kafkatest.RunT(t, kafkatest.Topic("orders", 1), kafkatest.Topic("audit", 1), kafkatest.Fault("disconnect after produce"),
+		kafkatest.ACLs(allowOn("orders", "*", kmsg.ACLOperationWrite), allowOn("audit", "*", kmsg.ACLOperationDescribe)))
 	cl := newClient(t, b, kgo.ManualFlushing())
 	for _, topic := range []string{"audit", "orders"} {
 		cl.Produce(t.Context(), &kgo.Record{Topic: topic, Value: []byte("paid")}, nil)
@@ -131,7 +130,7 @@ func TestVerdictOfDeniedBatch(t *testing.T) {
 		t.Fatal(err)
 	}
 	b.CheckExactlyOnce(t, "orders")
-	v, err := b.Verdict(t.Context(), fencepost.Query{Final: true})
+	v, err := b.Verdict(t.Context(), kafkatest.Query{Final: true})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -141,7 +140,7 @@ func TestVerdictOfDeniedBatch(t *testing.T) {
 }
 
 func TestEnabledMechanisms(t *testing.T) {
-	b := fencepost.RunT(t, fencepost.SASL("app", "secret"), fencepost.BrokerConfig("sasl.enabled.mechanisms=GSSAPI, SCRAM-SHA-256"))
+	b := kafkatest.RunT(t, kafkatest.SASL("app", "secret"), kafkatest.BrokerConfig("sasl.enabled.mechanisms=GSSAPI, SCRAM-SHA-256"))
 	if err := newClient(t, b, asUser("app")).Ping(t.Context()); !errors.Is(err, kerr.UnsupportedSaslMechanism) {
 		t.Errorf("error %v with PLAIN, want UNSUPPORTED_SASL_MECHANISM", err)
 	}
@@ -151,18 +150,18 @@ func TestEnabledMechanisms(t *testing.T) {
 }
 
 func TestInvalidSecurityOptions(t *testing.T) {
-	for want, option := range map[string]fencepost.Option{
-		"want a User":                      fencepost.ACLs(allowOn("orders", "", kmsg.ACLOperationRead)),
-		"Invalid operation":                fencepost.ACLs(allowOn("orders", "app", 0)),
-		"invalid superuser":                fencepost.Superuser(""),
-		"Fencepost has only org.apache":    fencepost.BrokerConfig("authorizer.class.name=com.example.Authorizer"),
-		`want only the name, "admin"`:      fencepost.Superuser("User:admin"),
-		`want only the name, "billing"`:    fencepost.ACLs(allowOn("orders", "User:billing", kmsg.ACLOperationWrite)),
-		"with semicolons between them":     fencepost.BrokerConfig("super.users=User:admin,User:ANONYMOUS"),
-		"such as User:admin":               fencepost.BrokerConfig("super.users=admin"),
-		"add one of PLAIN, SCRAM-SHA-256,": fencepost.BrokerConfig("sasl.enabled.mechanisms=GSSAPI"),
+	for want, option := range map[string]kafkatest.Option{
+		"want a User":                      kafkatest.ACLs(allowOn("orders", "", kmsg.ACLOperationRead)),
+		"Invalid operation":                kafkatest.ACLs(allowOn("orders", "app", 0)),
+		"invalid superuser":                kafkatest.Superuser(""),
+		"Fencepost has only org.apache":    kafkatest.BrokerConfig("authorizer.class.name=com.example.Authorizer"),
+		`want only the name, "admin"`:      kafkatest.Superuser("User:admin"),
+		`want only the name, "billing"`:    kafkatest.ACLs(allowOn("orders", "User:billing", kmsg.ACLOperationWrite)),
+		"with semicolons between them":     kafkatest.BrokerConfig("super.users=User:admin,User:ANONYMOUS"),
+		"such as User:admin":               kafkatest.BrokerConfig("super.users=admin"),
+		"add one of PLAIN, SCRAM-SHA-256,": kafkatest.BrokerConfig("sasl.enabled.mechanisms=GSSAPI"),
 	} {
-		b, err := fencepost.Run(fencepost.SASL("app", "secret"), option)
+		b, err := kafkatest.Run(kafkatest.SASL("app", "secret"), option)
 		if err == nil {
 			b.Close()
 		}

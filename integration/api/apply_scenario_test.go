@@ -11,6 +11,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/producer"
 	"github.com/fencepostmq/fencepost/internal/scenario"
 	"github.com/fencepostmq/fencepost/internal/verdict"
+	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"go.uber.org/zap"
 	"go.uber.org/zap/zaptest/observer"
@@ -35,7 +36,7 @@ func TestScenarioConstants(t *testing.T) {
 }
 
 // postScenario starts a scenario over HTTP and returns the error in the response.
-func postScenario(t *testing.T, b *fencepost.Broker, text string) string {
+func postScenario(t *testing.T, b *kafkatest.Broker, text string) string {
 	t.Helper()
 	resp, err := http.Post("http://"+b.HTTPAddr()+"/scenario", "", strings.NewReader(text))
 	if err != nil {
@@ -52,7 +53,7 @@ func postScenario(t *testing.T, b *fencepost.Broker, text string) string {
 
 // TestStartScenario runs three tests against one broker, with clients that stay connected.
 func TestStartScenario(t *testing.T) {
-	b, err := fencepost.Run(fencepost.HTTP("127.0.0.1:0"), fencepost.Topic("audit", 2), fencepost.ExpectRecords("audit", 3))
+	b, err := kafkatest.Run(fencepost.HTTP("127.0.0.1:0"), kafkatest.Topic("audit", 2), kafkatest.ExpectRecords("audit", 3))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -86,7 +87,7 @@ func TestStartScenario(t *testing.T) {
 }
 
 func TestStartScenarioErrors(t *testing.T) {
-	b := fencepost.RunT(t, fencepost.HTTP("127.0.0.1:0"), fencepost.Seed(42))
+	b := kafkatest.RunT(t, fencepost.HTTP("127.0.0.1:0"), kafkatest.Seed(42))
 	for text, want := range map[string]string{
 		"faults: [disconect after produce]": `did you mean \"disconnect\"?`,
 		"topics: [or/ders]":                 `topic \"or/ders\": Topic name is invalid`,
@@ -102,7 +103,7 @@ func TestStartScenarioErrors(t *testing.T) {
 // TestStartScenarioEndsHeldRequests checks that a request that the last test held does not write to the
 // topics of the next one.
 func TestStartScenarioEndsHeldRequests(t *testing.T) {
-	b, err := fencepost.Run(fencepost.HTTP("127.0.0.1:0"), fencepost.Topic("orders", 1), fencepost.Fault("hold before produce name=late"))
+	b, err := kafkatest.Run(fencepost.HTTP("127.0.0.1:0"), kafkatest.Topic("orders", 1), kafkatest.Fault("hold before produce name=late"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -125,7 +126,7 @@ func TestStartScenarioEndsHeldRequests(t *testing.T) {
 
 func TestScenarioWithoutLineEnds(t *testing.T) {
 	core, logs := observer.New(zap.WarnLevel)
-	b := fencepost.RunT(t, fencepost.HTTP("127.0.0.1:0"), fencepost.Log(zap.New(core)))
+	b := kafkatest.RunT(t, fencepost.HTTP("127.0.0.1:0"), kafkatest.Log(zap.New(core)))
 	call(t, b, "POST", "/scenario", "# chaos\ntopics: [orders]\n")
 	call(t, b, "POST", "/scenario", "# chaostopics: [orders]")
 	if got := logs.All(); len(got) != 1 || !strings.Contains(got[0].Message, "--data-binary") {

@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
+	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -19,11 +19,11 @@ func BenchmarkFirstAck(b *testing.B) {
 	request := firstProduceRequest()
 	for _, bb := range []struct {
 		name    string
-		options []fencepost.Option
-		dial    func(*fencepost.Broker) (net.Conn, error)
+		options []kafkatest.Option
+		dial    func(*kafkatest.Broker) (net.Conn, error)
 	}{
-		{"tcp", nil, func(br *fencepost.Broker) (net.Conn, error) { return net.Dial("tcp", br.Addr()) }},
-		{"in memory", []fencepost.Option{fencepost.InMemory()}, func(br *fencepost.Broker) (net.Conn, error) {
+		{"tcp", nil, func(br *kafkatest.Broker) (net.Conn, error) { return net.Dial("tcp", br.Addr()) }},
+		{"in memory", []kafkatest.Option{kafkatest.InMemory()}, func(br *kafkatest.Broker) (net.Conn, error) {
 			return br.Dial(context.Background(), "", "")
 		}},
 	} {
@@ -31,7 +31,7 @@ func BenchmarkFirstAck(b *testing.B) {
 			var total time.Duration
 			for b.Loop() {
 				start := time.Now()
-				br, err := fencepost.Run(append(bb.options, fencepost.Topic("orders", 1))...)
+				br, err := kafkatest.Run(append(bb.options, kafkatest.Topic("orders", 1))...)
 				if err != nil {
 					b.Fatal(err)
 				}

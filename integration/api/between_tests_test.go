@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -16,11 +17,11 @@ import (
 // A series is a broker that tests use one after the other, over HTTP.
 type series struct {
 	*testing.T
-	b *fencepost.Broker
+	b *kafkatest.Broker
 }
 
-func startSeries(t *testing.T, options ...fencepost.Option) series {
-	b, err := fencepost.Run(append(options, fencepost.HTTP("127.0.0.1:0"))...)
+func startSeries(t *testing.T, options ...kafkatest.Option) series {
+	b, err := kafkatest.Run(append(options, fencepost.HTTP("127.0.0.1:0"))...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -128,7 +129,7 @@ func TestScenarioSharedTopics(t *testing.T) {
 
 func TestScenarioInSweep(t *testing.T) {
 	const cell = "disconnect after produce nth=2"
-	s := startSeries(t, fencepost.Fault(cell), fencepost.Topic("audit", 2))
+	s := startSeries(t, kafkatest.Fault(cell), kafkatest.Topic("audit", 2))
 	s.step("?when=in-sweep", "{topics: [orders], faults: [delay 1ms before fetch], seed: 7, brokers: 3}", "audit:2 orders:1")
 	producer := newClient(t, s.b)
 	produce(t, producer, 0, 1)
@@ -143,7 +144,7 @@ func TestScenarioInSweep(t *testing.T) {
 }
 
 func TestScenarioInSweepKeepsFindings(t *testing.T) {
-	s := startSeries(t, fencepost.Fault("disconnect after produce"))
+	s := startSeries(t, kafkatest.Fault("disconnect after produce"))
 	s.step("?when=in-sweep", "topics: [orders]", "orders:1")
 	produce(t, newClient(t, s.b, kgo.DisableIdempotentWrite()), 0, 1)
 	s.step("?when=in-sweep", "topics: [orders]", "orders:1")

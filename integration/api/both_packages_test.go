@@ -11,7 +11,7 @@ import (
 )
 
 func TestOptionsOfBothPackagesMix(t *testing.T) {
-	cluster := fencepost.RunT(t, kafkatest.Topic("orders", 1))
+	cluster := kafkatest.RunT(t, kafkatest.Topic("orders", 1))
 	b := kafkatest.RunT(t, fencepost.Upstream(cluster.Addr()), fencepost.HTTP("127.0.0.1:0"), fencepost.Registry())
 	for url, want := range map[string]string{"http://" + b.HTTPAddr() + "/topics": "orders", b.RegistryURL() + "/subjects": "[]"} {
 		resp, err := http.Get(url)

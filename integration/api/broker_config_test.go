@@ -9,7 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -18,7 +18,7 @@ import (
 	"go.uber.org/zap/zaptest/observer"
 )
 
-func pipedClient(t *testing.T, b *fencepost.Broker) *kgo.Client {
+func pipedClient(t *testing.T, b *kafkatest.Broker) *kgo.Client {
 	t.Helper()
 	return newClient(t, b, kgo.Dialer(b.Dial))
 }
@@ -27,8 +27,8 @@ func pipedClient(t *testing.T, b *fencepost.Broker) *kgo.Client {
 func TestFirstBrokerID(t *testing.T) {
 	for _, first := range []int{0, 50} {
 		synctest.Test(t, func(t *testing.T) {
-			b := fencepost.RunT(t, fencepost.InMemory(), fencepost.Brokers(3), fencepost.BrokerConfig(fmt.Sprint("broker.id=", first)),
-				fencepost.Topic("orders", 1), fencepost.Fault("move before produce"))
+			b := kafkatest.RunT(t, kafkatest.InMemory(), kafkatest.Brokers(3), kafkatest.BrokerConfig(fmt.Sprint("broker.id=", first)),
+				kafkatest.Topic("orders", 1), kafkatest.Fault("move before produce"))
 			if err := pipedClient(t, b).ProduceSync(t.Context(), kgo.StringRecord("a")).FirstErr(); err != nil {
 				t.Fatal(err)
 			}
@@ -47,7 +47,7 @@ func TestShortSession(t *testing.T) {
 	const shorter = "group.min.session.timeout.ms=3000"
 	for setting, want := range map[string]*kerr.Error{shorter: kerr.MemberIDRequired, "num.partitions=2": kerr.InvalidSessionTimeout} {
 		core, logs := observer.New(zap.WarnLevel)
-		client := pipedClient(t, fencepost.RunT(t, fencepost.InMemory(), fencepost.Log(zap.New(core)), fencepost.BrokerConfig(setting)))
+		client := pipedClient(t, kafkatest.RunT(t, kafkatest.InMemory(), kafkatest.Log(zap.New(core)), kafkatest.BrokerConfig(setting)))
 		join := kmsg.NewPtrJoinGroupRequest()
 		join.Group, join.SessionTimeoutMillis, join.ProtocolType, join.Protocols = "billing", 3000, "consumer", []kmsg.JoinGroupRequestProtocol{{Name: "range"}}
 		for range 2 {
@@ -64,8 +64,8 @@ func TestShortSession(t *testing.T) {
 
 func TestBrokerConfigsAreDescribed(t *testing.T) {
 	core, logs := observer.New(zap.WarnLevel)
-	b := fencepost.RunT(t, fencepost.InMemory(), fencepost.Log(zap.New(core)), fencepost.BrokerConfig("num.io.threads=2"),
-		fencepost.BrokerConfig("min.insync.replicas=2"), fencepost.BrokerConfig("num.partitions=4"))
+	b := kafkatest.RunT(t, kafkatest.InMemory(), kafkatest.Log(zap.New(core)), kafkatest.BrokerConfig("num.io.threads=2"),
+		kafkatest.BrokerConfig("min.insync.replicas=2"), kafkatest.BrokerConfig("num.partitions=4"))
 	if logs.Len() != 1 || logs.FilterMessageSnippet("without an effect in Fencepost: num.io.threads").Len() != 1 {
 		t.Errorf("the log is %v", logs.All())
 	}
@@ -88,7 +88,7 @@ func TestCompactionWarningInTestLog(t *testing.T) {
 	var logged failedTest
 	t.Run("a test", func(t *testing.T) {
 		logged.T = t
-		fencepost.RunT(&logged, fencepost.InMemory(), fencepost.Topic("prices", 1, "cleanup.policy=compact", "segment.ms=1"))
+		kafkatest.RunT(&logged, kafkatest.InMemory(), kafkatest.Topic("prices", 1, "cleanup.policy=compact", "segment.ms=1"))
 	})
 	const want = "fencepost: topic configs without an effect in Fencepost: segment.ms; " +
 		"to compact prices, set max.compaction.lag.ms or use fencepost compact prices (in Go, Broker.Compact)"
@@ -100,7 +100,7 @@ func TestCompactionWarningInTestLog(t *testing.T) {
 func TestTopicConfigsOfKafka39(t *testing.T) {
 	old := map[string]*string{"segment.bytes": new("4096"), "message.downconversion.enable": new("false"), "message.format.version": new("2.8")}
 	for version, want := range map[string]error{"3.9": nil, "4.4": kerr.InvalidConfig} {
-		admin := kadm.NewClient(pipedClient(t, fencepost.RunT(t, fencepost.InMemory(), fencepost.KafkaVersion(version))))
+		admin := kadm.NewClient(pipedClient(t, kafkatest.RunT(t, kafkatest.InMemory(), kafkatest.KafkaVersion(version))))
 		for name, value := range old {
 			created, err := admin.CreateTopic(t.Context(), 1, 1, map[string]*string{name: value, "remote.copy.lag.ms": new("1")}, name)
 			if described := created.Configs[name]; !errors.Is(err, want) || err == nil && described.MaybeValue() != *value {
@@ -114,7 +114,7 @@ func TestTopicConfigsOfKafka39(t *testing.T) {
 func TestCopiedRetention(t *testing.T) {
 	for retention, starts := range map[string][]int64{"604800000": {0, 0, 0, 1, 2}, "604800001": {1, 2, 3, 4, 5}} {
 		synctest.Test(t, func(t *testing.T) {
-			client := pipedClient(t, fencepost.RunT(t, fencepost.InMemory(), fencepost.Topic("orders", 1, "retention.ms="+retention)))
+			client := pipedClient(t, kafkatest.RunT(t, kafkatest.InMemory(), kafkatest.Topic("orders", 1, "retention.ms="+retention)))
 			for i, want := range starts {
 				if err := client.ProduceSync(t.Context(), &kgo.Record{Timestamp: time.Now().AddDate(0, -1, 0)}).FirstErr(); err != nil {
 					t.Fatal(err)

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"go.uber.org/zap"
@@ -26,7 +27,7 @@ import (
 func TestBrokersCrashInTurn(t *testing.T) {
 	for _, brokers := range []int{1, 3} {
 		t.Run(fmt.Sprintf("of %d", brokers), func(t *testing.T) {
-			b := fencepost.RunT(t, fencepost.Brokers(brokers), fencepost.Topic("orders", 3))
+			b := kafkatest.RunT(t, kafkatest.Brokers(brokers), kafkatest.Topic("orders", 3))
 			cl := newClient(t, b, kgo.ProducerBatchMaxBytes(2000))
 			const records = 3000
 			writeOrders(t, cl, records, func(i int) {
@@ -34,7 +35,7 @@ func TestBrokersCrashInTurn(t *testing.T) {
 					return
 				}
 				id := i/500%brokers + 1
-				if err := b.CrashBroker(id, fencepost.Crash{}); err != nil {
+				if err := b.CrashBroker(id, kafkatest.Crash{}); err != nil {
 					t.Fatal(err)
 				}
 				if err := b.StartBroker(id); err != nil {
@@ -68,12 +69,12 @@ func writeOrders(t *testing.T, cl *kgo.Client, records int, afterEach func(i int
 }
 
 func TestBrokerDown(t *testing.T) {
-	for name, down := range map[string]func(b *fencepost.Broker) error{
-		"stopped": func(b *fencepost.Broker) error { return b.StopBroker(2) },
-		"crashed": func(b *fencepost.Broker) error { return b.CrashBroker(2, fencepost.Crash{}) },
+	for name, down := range map[string]func(b *kafkatest.Broker) error{
+		"stopped": func(b *kafkatest.Broker) error { return b.StopBroker(2) },
+		"crashed": func(b *kafkatest.Broker) error { return b.CrashBroker(2, kafkatest.Crash{}) },
 	} {
 		t.Run(name, func(t *testing.T) {
-			b := fencepost.RunT(t, fencepost.Brokers(2), fencepost.Topic("orders", 2))
+			b := kafkatest.RunT(t, kafkatest.Brokers(2), kafkatest.Topic("orders", 2))
 			addresses := strings.Split(b.Bootstrap(), ",")
 			c, err := net.Dial("tcp", addresses[1])
 			if err != nil {
@@ -117,7 +118,7 @@ func TestBrokerDown(t *testing.T) {
 
 // TestRestartOnTakenPort lets another program have the port of a crashed broker for a while.
 func TestRestartOnTakenPort(t *testing.T) {
-	var b *fencepost.Broker
+	var b *kafkatest.Broker
 	other, restarted := net.Listener(nil), make(chan struct{})
 	core, _ := observer.New(zap.InfoLevel)
 	log := zap.New(core, zap.Hooks(func(e zapcore.Entry) (err error) {
@@ -133,8 +134,8 @@ func TestRestartOnTakenPort(t *testing.T) {
 		}
 		return nil
 	}))
-	b = fencepost.RunT(t, fencepost.Log(log))
-	if err := b.CrashBroker(1, fencepost.Crash{Down: time.Millisecond}); err != nil {
+	b = kafkatest.RunT(t, kafkatest.Log(log))
+	if err := b.CrashBroker(1, kafkatest.Crash{Down: time.Millisecond}); err != nil {
 		t.Fatal(err)
 	}
 	<-restarted
@@ -146,10 +147,10 @@ func TestRestartOnTakenPort(t *testing.T) {
 // TestCrashDetect checks when other brokers take over.
 func TestCrashDetect(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := fencepost.RunT(t, fencepost.InMemory(), fencepost.Brokers(2), fencepost.Topic("orders", 1))
+		b := kafkatest.RunT(t, kafkatest.InMemory(), kafkatest.Brokers(2), kafkatest.Topic("orders", 1))
 		cl := newClient(t, b, kgo.Dialer(b.Dial))
 		produce(t, cl, 0, 1)
-		if err := b.CrashBroker(1, fencepost.Crash{Detect: 2 * time.Second, Down: 10 * time.Second}); err != nil {
+		if err := b.CrashBroker(1, kafkatest.Crash{Detect: 2 * time.Second, Down: 10 * time.Second}); err != nil {
 			t.Fatal(err)
 		}
 		start := time.Now()
@@ -171,7 +172,7 @@ func TestCrashDetect(t *testing.T) {
 }
 
 func TestMoveLeader(t *testing.T) {
-	b := fencepost.RunT(t, fencepost.Brokers(3), fencepost.Topic("orders", 1))
+	b := kafkatest.RunT(t, kafkatest.Brokers(3), kafkatest.Topic("orders", 1))
 	cl := newClient(t, b)
 	for to := 3; to > 0; to-- {
 		if err := b.MoveLeader("orders", 0, to); err != nil {
@@ -195,7 +196,7 @@ func TestMoveLeader(t *testing.T) {
 
 // TestBrokersGroup consumes in a group while its coordinator crashes.
 func TestBrokersGroup(t *testing.T) {
-	b := fencepost.RunT(t, fencepost.Brokers(3), fencepost.Topic("orders", 3))
+	b := kafkatest.RunT(t, kafkatest.Brokers(3), kafkatest.Topic("orders", 3))
 	producer := newClient(t, b)
 	consumer := newClient(t, b, kgo.ConsumerGroup("g"), kgo.ConsumeTopics("orders"), kgo.DisableAutoCommit())
 	for round := range 3 {
@@ -210,7 +211,7 @@ func TestBrokersGroup(t *testing.T) {
 		if err := consumer.CommitUncommittedOffsets(context.Background()); err != nil {
 			t.Fatal(err)
 		}
-		if err := b.CrashBroker(round+1, fencepost.Crash{}); err != nil {
+		if err := b.CrashBroker(round+1, kafkatest.Crash{}); err != nil {
 			t.Fatal(err)
 		}
 		if err := b.StartBroker(round + 1); err != nil {
@@ -220,7 +221,7 @@ func TestBrokersGroup(t *testing.T) {
 }
 
 func TestBrokersOverHTTP(t *testing.T) {
-	b := fencepost.RunT(t, fencepost.Brokers(3), fencepost.Topic("orders", 1), fencepost.HTTP("127.0.0.1:0"))
+	b := kafkatest.RunT(t, kafkatest.Brokers(3), kafkatest.Topic("orders", 1), fencepost.HTTP("127.0.0.1:0"))
 	for _, step := range []struct {
 		request string
 		status  int
@@ -268,8 +269,8 @@ func TestClusterFaults(t *testing.T) {
 		for _, when := range []string{"before produce", "after produce", "before offset_commit", "after offset_commit", "before end_txn", "after end_txn"} {
 			t.Run(action+" "+when, func(t *testing.T) {
 				t.Parallel()
-				b := fencepost.RunT(t, fencepost.Brokers(3), fencepost.Topic("orders", 1), fencepost.Topic("payments", 1),
-					fencepost.Fault(action+" "+when+" times=2"))
+				b := kafkatest.RunT(t, kafkatest.Brokers(3), kafkatest.Topic("orders", 1), kafkatest.Topic("payments", 1),
+					kafkatest.Fault(action+" "+when+" times=2"))
 				patient := kgo.RetryBackoffFn(func(int) time.Duration { return 10 * time.Millisecond })
 				produce(t, newClient(t, b, patient), 0, 10)
 				transact(t, newClient(t, b, patient, kgo.TransactionalID("app"), kgo.DefaultProduceTopic("payments")))
@@ -325,7 +326,7 @@ func isDialError(err error) bool {
 }
 
 func TestClusterInVerdict(t *testing.T) {
-	b := fencepost.RunT(t, fencepost.Brokers(3), fencepost.Topic("orders", 1), fencepost.Fault("crash 20ms after produce attempt=1"))
+	b := kafkatest.RunT(t, kafkatest.Brokers(3), kafkatest.Topic("orders", 1), kafkatest.Fault("crash 20ms after produce attempt=1"))
 	cl := newClient(t, b, kgo.DisableIdempotentWrite())
 	created := kmsg.NewPtrCreateTopicsRequest()
 	created.TimeoutMillis = 1000
@@ -343,7 +344,7 @@ func TestClusterInVerdict(t *testing.T) {
 		t.Fatal(err)
 	}
 	cl.Close()
-	v, err := b.Verdict(t.Context(), fencepost.Query{Final: true})
+	v, err := b.Verdict(t.Context(), kafkatest.Query{Final: true})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -365,7 +366,7 @@ func TestClusterInVerdict(t *testing.T) {
 
 // TestFaultOnNode writes to three partitions, each with another leader.
 func TestFaultOnNode(t *testing.T) {
-	b := fencepost.RunT(t, fencepost.Brokers(3), fencepost.Topic("orders", 3), fencepost.Fault("disconnect after produce node=2 attempt=1 times=all"))
+	b := kafkatest.RunT(t, kafkatest.Brokers(3), kafkatest.Topic("orders", 3), kafkatest.Fault("disconnect after produce node=2 attempt=1 times=all"))
 	b.Expect("orders", 3)
 	cl := newClient(t, b, kgo.RecordPartitioner(kgo.ManualPartitioner()))
 	for partition := range int32(3) {
@@ -385,11 +386,11 @@ func TestVerdictAfterCrashes(t *testing.T) {
 	const runs, records = 40, 200
 	for run := range runs {
 		brokers := 1 + run%2*2
-		b := fencepost.RunT(t, fencepost.Brokers(brokers), fencepost.Topic("orders", 2))
+		b := kafkatest.RunT(t, kafkatest.Brokers(brokers), kafkatest.Topic("orders", 2))
 		cl := newClient(t, b, kgo.DisableIdempotentWrite(), kgo.MaxProduceRequestsInflightPerBroker(4))
 		writeOrders(t, cl, records, func(i int) {
 			if i%40 == 20 {
-				b.CrashBroker(1+i/40%brokers, fencepost.Crash{Down: time.Millisecond}) //nolint:errcheck // it may still be down
+				b.CrashBroker(1+i/40%brokers, kafkatest.Crash{Down: time.Millisecond}) //nolint:errcheck // it may still be down
 			}
 		})
 		cl.Close()
@@ -397,11 +398,11 @@ func TestVerdictAfterCrashes(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		v, err := b.Verdict(t.Context(), fencepost.Query{Final: true})
+		v, err := b.Verdict(t.Context(), kafkatest.Query{Final: true})
 		if err != nil {
 			t.Fatal(err)
 		}
-		if once := len(stored) == records; once != (v.State == fencepost.ExactlyOnce) {
+		if once := len(stored) == records; once != (v.State == kafkatest.ExactlyOnce) {
 			t.Errorf("%d records are stored %d times, and the verdict is\n%s", records, len(stored), v)
 		}
 	}

@@ -8,7 +8,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/server/listener/certificate"
 	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
 	"github.com/fencepostmq/fencepost/kafkatest"
@@ -46,7 +45,7 @@ func (ca testCA) mutual() *tls.Config {
 }
 
 // presenting returns a client's configuration that sends c, whichever CAs the broker asks for.
-func presenting(b *fencepost.Broker, c *tls.Certificate) *tls.Config {
+func presenting(b *kafkatest.Broker, c *tls.Certificate) *tls.Config {
 	config := b.TLSConfig()
 	config.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return c, nil }
 	return config
@@ -76,9 +75,9 @@ func TestClientCertificate(t *testing.T) {
 	own.Certificates = []tls.Certificate{*ca.broker}
 	for name, config := range map[string]*tls.Config{"the broker makes its certificate": ca.mutual(), "the test has the broker's certificate": own} {
 		t.Run(name, func(t *testing.T) {
-			b := fencepost.RunT(t, fencepost.Topic("orders", 3), fencepost.TLSConfig(config), fencepost.Brokers(3),
-				fencepost.Listen("127.0.0.1:0"), fencepost.Listen("plaintext://127.0.0.1:0"),
-				fencepost.Fault("disconnect after produce attempt=1 times=all"))
+			b := kafkatest.RunT(t, kafkatest.Topic("orders", 3), kafkatest.TLSConfig(config), kafkatest.Brokers(3),
+				kafkatest.Listen("127.0.0.1:0"), kafkatest.Listen("plaintext://127.0.0.1:0"),
+				kafkatest.Fault("disconnect after produce attempt=1 times=all"))
 			produce(t, newClient(t, b, kgo.DialTLSConfig(presenting(b, ca.client))), 0, 3)
 			produce(t, newClient(t, b, kgo.SeedBrokers(b.Addrs()[3])), 3, 4) // the second listener of broker 1
 			b.CheckExactlyOnce(t, "orders")
@@ -114,7 +113,7 @@ func TestRejectedClientCertificate(t *testing.T) {
 				core, logs := observer.New(zap.InfoLevel)
 				server := ca.mutual()
 				server.MaxVersion = version
-				b := fencepost.RunT(t, fencepost.TLSConfig(server), fencepost.Log(zap.New(core)))
+				b := kafkatest.RunT(t, kafkatest.TLSConfig(server), kafkatest.Log(zap.New(core)))
 				if err := newClient(t, b, kgo.DialTLSConfig(presenting(b, ca.client))).Ping(t.Context()); err != nil {
 					t.Errorf("with the right certificate: %v", err)
 				}

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/google/go-cmp/cmp"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -16,10 +16,10 @@ func TestPartitioner(t *testing.T) {
 	// The partitions of kcat 1.7 with the partitioners murmur2_random and consistent_random, which is its default.
 	java := map[string]int32{"o-1": 2, "o-2": 3, "o-3": 3, "customer-4": 5, "zzzzzz": 3, "ä": 3}
 	librdkafka := map[string]int32{"o-1": 5, "o-2": 1, "o-3": 5, "customer-4": 4, "zzzzzz": 0, "ä": 1}
-	check := func(b *fencepost.Broker, want map[string]int32) {
+	check := func(b *kafkatest.Broker, want map[string]int32) {
 		t.Helper()
 		for key := range want {
-			if err := b.Write(t.Context(), "k", fencepost.Record{Partition: fencepost.AnyPartition, Key: []byte(key)}); err != nil {
+			if err := b.Write(t.Context(), "k", kafkatest.Record{Partition: kafkatest.AnyPartition, Key: []byte(key)}); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -32,7 +32,7 @@ func TestPartitioner(t *testing.T) {
 			t.Errorf("%v (-want +got)\n%s", err, d)
 		}
 	}
-	check(startSeries(t, fencepost.Topic("k", 7), fencepost.Partitioner("crc32")).b, librdkafka)
+	check(startSeries(t, kafkatest.Topic("k", 7), kafkatest.Partitioner("crc32")).b, librdkafka)
 	s := startSeries(t)
 	s.step("", "{topics: ['k:7'], partitioner: crc32}", "k:7")
 	check(s.b, librdkafka)
@@ -66,11 +66,11 @@ func TestKafkaVersion(t *testing.T) {
 }
 
 func TestClientOptionErrors(t *testing.T) {
-	for want, option := range map[string]fencepost.Option{
-		`invalid Kafka version "3.5": want 4.4, or 3.9`:  fencepost.KafkaVersion("3.5"),
-		`invalid partitioner "librdkafka": want murmur2`: fencepost.Partitioner("librdkafka"),
+	for want, option := range map[string]kafkatest.Option{
+		`invalid Kafka version "3.5": want 4.4, or 3.9`:  kafkatest.KafkaVersion("3.5"),
+		`invalid partitioner "librdkafka": want murmur2`: kafkatest.Partitioner("librdkafka"),
 	} {
-		if _, err := fencepost.Run(option); err == nil || !strings.HasPrefix(err.Error(), want) {
+		if _, err := kafkatest.Run(option); err == nil || !strings.HasPrefix(err.Error(), want) {
 			t.Errorf("got %v, want %s", err, want)
 		}
 	}

@@ -8,7 +8,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/internal/server"
+	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -27,9 +28,9 @@ func TestClose(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				options := []fencepost.Option{fencepost.InMemory(), fencepost.Topic("orders", 1)}
+				options := []kafkatest.Option{kafkatest.InMemory(), kafkatest.Topic("orders", 1)}
 				if tt.rule != "" {
-					options = append(options, fencepost.Fault(tt.rule))
+					options = append(options, kafkatest.Fault(tt.rule))
 				}
 				closeWithin(t, options, tt.sent, tt.reads)
 			})
@@ -41,7 +42,7 @@ func TestClose(t *testing.T) {
 func TestFinish(t *testing.T) {
 	for _, rule := range []string{"delay 1h before produce", "delay 1h after produce"} {
 		t.Run(rule, func(t *testing.T) {
-			b := fencepost.RunT(t, fencepost.Topic("orders", 1), fencepost.Fault(rule))
+			b := kafkatest.RunT(t, kafkatest.Topic("orders", 1), kafkatest.Fault(rule))
 			c, err := net.Dial("tcp", b.Addr())
 			if err != nil {
 				t.Fatal(err)
@@ -50,7 +51,7 @@ func TestFinish(t *testing.T) {
 				t.Fatal(err)
 			}
 			c.Close()
-			b.Finish(t.Context())
+			server.Of(b).Finish(t.Context())
 			events := b.Events()
 			if open, _ := b.Connections(); open != 0 || len(events) != 2 {
 				t.Errorf("got %d open connections and events %v, want no connection and 2 events", open, events)
@@ -63,7 +64,7 @@ func TestFinishDoesNotWaitForRecords(t *testing.T) {
 	if runtime.GOOS == "windows" {
 		t.Skip("only a read shows that a client is gone")
 	}
-	b := fencepost.RunT(t, fencepost.Topic("orders", 1))
+	b := kafkatest.RunT(t, kafkatest.Topic("orders", 1))
 	c, err := net.Dial("tcp", b.Addr())
 	if err != nil {
 		t.Fatal(err)
@@ -75,14 +76,14 @@ func TestFinishDoesNotWaitForRecords(t *testing.T) {
 		t.Fatal(err)
 	}
 	c.Close()
-	b.Finish(t.Context())
+	server.Of(b).Finish(t.Context())
 	if open, _ := b.Connections(); open != 0 {
 		t.Errorf("%d connections are open", open)
 	}
 }
 
-func closeWithin(t *testing.T, options []fencepost.Option, sent []byte, reads bool) {
-	b, err := fencepost.Run(options...)
+func closeWithin(t *testing.T, options []kafkatest.Option, sent []byte, reads bool) {
+	b, err := kafkatest.Run(options...)
 	if err != nil {
 		t.Fatal(err)
 	}

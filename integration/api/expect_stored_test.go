@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
@@ -19,7 +19,7 @@ func TestExpectStored(t *testing.T) {
 	}
 	for name, c := range map[string]struct {
 		named  []named
-		before func(*fencepost.Broker) error // the verdict
+		before func(*kafkatest.Broker) error // the verdict
 		passes bool
 		want   string
 	}{
@@ -29,13 +29,13 @@ func TestExpectStored(t *testing.T) {
 		"in an open transaction":       {named: []named{{"drafts", "", "open"}}, want: `value "open" is not stored`},
 		"in a topic that is unknown":   {named: []named{{"ordres", "k", ""}}, want: "ordres is not exactly once"},
 		"in an ignored topic":          {named: []named{{"drafts-log", "k", ""}}, passes: true},
-		"before a reset":               {named: []named{{"orders", "k", "c"}}, before: func(b *fencepost.Broker) error { b.Reset(); return nil }, passes: true},
+		"before a reset":               {named: []named{{"orders", "k", "c"}}, before: func(b *kafkatest.Broker) error { b.Reset(); return nil }, passes: true},
 		"removed by compaction": {
-			named: []named{{"orders", "k", "a"}}, before: func(b *fencepost.Broker) error { return b.Compact("orders") }, passes: true, want: "were not looked up",
+			named: []named{{"orders", "k", "a"}}, before: func(b *kafkatest.Broker) error { return b.Compact("orders") }, passes: true, want: "were not looked up",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			b := fencepost.RunT(t, fencepost.Topic("orders", 1, "cleanup.policy=compact"), fencepost.Topic("drafts", 1), fencepost.Ignore("*-log"))
+			b := kafkatest.RunT(t, kafkatest.Topic("orders", 1, "cleanup.policy=compact"), kafkatest.Topic("drafts", 1), kafkatest.Ignore("*-log"))
 			send(t, newClient(t, b), "orders", "a", "b")
 			if c.named[0].topic == "drafts" {
 				transactional := newClient(t, b, kgo.TransactionalID("t"))
@@ -52,7 +52,7 @@ func TestExpectStored(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			if v := finalVerdict(t, b, fencepost.Query{}); v.State.Passed() != c.passes || !strings.Contains(v.String(), c.want) {
+			if v := finalVerdict(t, b, kafkatest.Query{}); v.State.Passed() != c.passes || !strings.Contains(v.String(), c.want) {
 				t.Errorf("got %s\nwant passes %v, and %q", v, c.passes, c.want)
 			}
 		})

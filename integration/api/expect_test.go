@@ -8,6 +8,7 @@ import (
 
 	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
+	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
@@ -18,7 +19,7 @@ func send(t *testing.T, cl *kgo.Client, topic string, values ...string) {
 	}
 }
 
-func finalVerdict(t *testing.T, b *fencepost.Broker, q fencepost.Query) fencepost.Verdict {
+func finalVerdict(t *testing.T, b *kafkatest.Broker, q kafkatest.Query) kafkatest.Verdict {
 	t.Helper()
 	q.Final = true
 	v, err := b.Verdict(t.Context(), q)
@@ -31,17 +32,18 @@ func finalVerdict(t *testing.T, b *fencepost.Broker, q fencepost.Query) fencepos
 func TestAtLeastOnce(t *testing.T) {
 	tier.Need(t, tier.EndToEnd)
 	t.Parallel()
-	duplicate, loss := fencepost.Fault("disconnect after produce nth=1"), fencepost.Fault("error INVALID_RECORD before produce nth=3")
-	records := func(n uint64) fencepost.Option { return fencepost.ExpectRecords("orders", n) }
-	type options = []fencepost.Option
+	duplicate, loss := kafkatest.Fault("disconnect after produce nth=1"), kafkatest.Fault("error INVALID_RECORD before produce nth=3")
+	records := func(n uint64) kafkatest.Option { return kafkatest.ExpectRecords("orders", n) }
+	type options = []kafkatest.Option
 	for _, c := range []struct {
 		name, values string
 		options      options
 		state, text  string
 	}{
 		{"no finding", "a b c", nil, "exactly_once", "is exactly once"},
+		{"equal records after a fault", "a a b", options{kafkatest.Fault("delay 1ms after produce")}, "at_least_once", "is at least once"},
 		{"duplicate", "a b c", options{duplicate}, "at_least_once", "offsets 0 and 1 hold"},
-		{"stored, and the client got an error", "a b c", options{fencepost.Fault("error INVALID_RECORD after produce")}, "at_least_once", "unconfirmed"},
+		{"stored, and the client got an error", "a b c", options{kafkatest.Fault("error INVALID_RECORD after produce")}, "at_least_once", "unconfirmed"},
 		{"loss", "a b c", options{loss}, "not_exactly_once", "is not at least once"},
 		{"duplicate and loss", "a b c", options{duplicate, loss}, "not_exactly_once", "missing"},
 		{"duplicate and the expected number", "a b c", options{duplicate, records(3)}, "at_least_once", "is at least once"},
@@ -49,15 +51,15 @@ func TestAtLeastOnce(t *testing.T) {
 		{"none expected", "a", options{records(0)}, "not_exactly_once", "wrong count"},
 		{"fewer than expected", "a b", options{records(3)}, "not_exactly_once", "wrong count"},
 		{"a duplicate hides a loss", "a b", options{duplicate, records(3)}, "not_exactly_once", "3 records were expected, and 2 stored without the duplicates"},
-		{"same identity", "a a b", options{fencepost.Identity("value"), records(2)}, "at_least_once", `same value "a"`},
-		{"the same identity hides a loss", "a a a b", options{fencepost.Identity("value"), records(3)}, "not_exactly_once", "2 stored without the duplicates"},
+		{"same identity", "a a b", options{kafkatest.Identity("value"), records(2)}, "at_least_once", `same value "a"`},
+		{"the same identity hides a loss", "a a a b", options{kafkatest.Identity("value"), records(3)}, "not_exactly_once", "2 stored without the duplicates"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			b := fencepost.RunT(t, append(c.options, fencepost.Topic("orders", 1), fencepost.Expect("at-least-once"))...)
+			b := kafkatest.RunT(t, append(c.options, kafkatest.Topic("orders", 1), kafkatest.Expect("at-least-once"))...)
 			cl := newClient(t, b, kgo.DisableIdempotentWrite())
 			send(t, cl, "orders", strings.Fields(c.values)...)
 			cl.Close()
-			v := finalVerdict(t, b, fencepost.Query{})
+			v := finalVerdict(t, b, kafkatest.Query{})
 			if string(v.State) != c.state || !strings.Contains(v.String(), c.text) {
 				t.Errorf("got %s, want %s with %q:\n%s", v.State, c.state, c.text, v)
 			}
@@ -66,7 +68,7 @@ func TestAtLeastOnce(t *testing.T) {
 			}
 			b.Check(t)
 			var strict fakeT
-			if b.CheckExactlyOnce(&strict); strict.Failed() != (v.State == fencepost.AtLeastOnce) {
+			if b.CheckExactlyOnce(&strict); strict.Failed() != (v.State == kafkatest.AtLeastOnce) {
 				t.Errorf("CheckExactlyOnce reports %q for:\n%s", strict.errors, v)
 			}
 		})
@@ -74,10 +76,10 @@ func TestAtLeastOnce(t *testing.T) {
 }
 
 func TestAtLeastOnceWaitsForTheRest(t *testing.T) {
-	b := fencepost.RunT(t, fencepost.Topic("orders", 1), fencepost.Expect("at-least-once"),
-		fencepost.ExpectRecords("orders", 3), fencepost.Fault("disconnect after produce"))
+	b := kafkatest.RunT(t, kafkatest.Topic("orders", 1), kafkatest.Expect("at-least-once"),
+		kafkatest.ExpectRecords("orders", 3), kafkatest.Fault("disconnect after produce"))
 	send(t, newClient(t, b, kgo.DisableIdempotentWrite()), "orders", "a", "b")
-	if v, err := b.Verdict(t.Context()); err != nil || v.State != fencepost.Pending {
+	if v, err := b.Verdict(t.Context()); err != nil || v.State != kafkatest.Pending {
 		t.Errorf("got %v, %v; want pending", v, err)
 	}
 }
@@ -85,7 +87,7 @@ func TestAtLeastOnceWaitsForTheRest(t *testing.T) {
 func TestIgnore(t *testing.T) {
 	tier.Need(t, tier.EndToEnd)
 	t.Parallel()
-	b := fencepost.RunT(t, fencepost.Topic("orders", 1), fencepost.Topic("app-changelog", 1), fencepost.Identity("key"), fencepost.Ignore("*-changelog"))
+	b := kafkatest.RunT(t, kafkatest.Topic("orders", 1), kafkatest.Topic("app-changelog", 1), kafkatest.Identity("key"), kafkatest.Ignore("*-changelog"))
 	cl := newClient(t, b)
 	send(t, cl, "app-changelog", "1", "2")
 	var f fakeT
@@ -93,22 +95,22 @@ func TestIgnore(t *testing.T) {
 	f.wantError(t, "nothing was judged")
 
 	send(t, cl, "orders", "a")
-	v := finalVerdict(t, b, fencepost.Query{})
-	if v.State != fencepost.ExactlyOnce || len(v.Topics) != 1 || !slices.Equal(v.Ignored, []string{"app-changelog"}) || !strings.Contains(v.String(), "not judged: app-changelog") {
+	v := finalVerdict(t, b, kafkatest.Query{})
+	if v.State != kafkatest.ExactlyOnce || len(v.Topics) != 1 || !slices.Equal(v.Ignored, []string{"app-changelog"}) || !strings.Contains(v.String(), "not judged: app-changelog") {
 		t.Errorf("got %s", v)
 	}
-	if v := finalVerdict(t, b, fencepost.Query{Topics: []string{"app-changelog"}}); v.State != fencepost.NotExactlyOnce {
+	if v := finalVerdict(t, b, kafkatest.Query{Topics: []string{"app-changelog"}}); v.State != kafkatest.NotExactlyOnce {
 		t.Errorf("a topic that is asked for by name is not judged: %s", v)
 	}
 }
 
 func TestIdentityOfOneTopic(t *testing.T) {
-	b := fencepost.RunT(t, fencepost.Identity("orders:field=order.id"), fencepost.Identity("key"), fencepost.Identity("views:none"))
+	b := kafkatest.RunT(t, kafkatest.Identity("orders:field=order.id"), kafkatest.Identity("key"), kafkatest.Identity("views:none"))
 	cl := newClient(t, b, kgo.AllowAutoTopicCreation())
 	for _, topic := range []string{"audit", "orders", "views"} {
 		send(t, cl, topic, `{"order": {"id": "o-1"}, "at": 1}`, `{"order": {"id": "o-2"}}`, `{"at": 2, "order": {"id": "o-1"}}`)
 	}
-	text := finalVerdict(t, b, fencepost.Query{}).String()
+	text := finalVerdict(t, b, kafkatest.Query{}).String()
 	for _, want := range []string{`offsets 0, 1 and 2 hold records with the same key "k"`, `offsets 0 and 2 hold records with the same field order.id "o-1"`, "views is exactly once"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("want %q in:\n%s", want, text)
@@ -117,7 +119,7 @@ func TestIdentityOfOneTopic(t *testing.T) {
 }
 
 func TestExpectOverHTTP(t *testing.T) {
-	b := fencepost.RunT(t, fencepost.HTTP("127.0.0.1:0"))
+	b := kafkatest.RunT(t, fencepost.HTTP("127.0.0.1:0"))
 	cl := newClient(t, b)
 	for _, c := range []struct {
 		scenario, query, state string

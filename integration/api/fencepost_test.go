@@ -12,8 +12,10 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/internal/server"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 	"github.com/fencepostmq/fencepost/internal/wire"
+	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"go.uber.org/goleak"
@@ -31,7 +33,7 @@ func TestMain(m *testing.M) {
 const loseEveryAck = "disconnect after produce attempt=1 times=all"
 
 // newClient returns a stock producer that retries quickly.
-func newClient(t testing.TB, b *fencepost.Broker, options ...kgo.Opt) *kgo.Client {
+func newClient(t testing.TB, b *kafkatest.Broker, options ...kgo.Opt) *kgo.Client {
 	t.Helper()
 	options = append([]kgo.Opt{
 		kgo.SeedBrokers(strings.Split(b.Bootstrap(), ",")...), kgo.DefaultProduceTopic("orders"),
@@ -57,7 +59,7 @@ func produce(t testing.TB, cl *kgo.Client, first, end int) {
 }
 
 func TestRunT(t *testing.T) {
-	b := fencepost.RunT(t, fencepost.Topic("orders", 1), fencepost.Fault(loseEveryAck))
+	b := kafkatest.RunT(t, kafkatest.Topic("orders", 1), kafkatest.Fault(loseEveryAck))
 	produce(t, newClient(t, b), 0, 20)
 	b.CheckExactlyOnce(t, "orders")
 	records, err := b.Records("orders")
@@ -80,8 +82,8 @@ func TestRunT(t *testing.T) {
 func TestInMemory(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		start := time.Now()
-		b := fencepost.RunT(t, fencepost.InMemory(), fencepost.Topic("orders", 1),
-			fencepost.Fault("delay 10m after produce attempt=1"))
+		b := kafkatest.RunT(t, kafkatest.InMemory(), kafkatest.Topic("orders", 1),
+			kafkatest.Fault("delay 10m after produce attempt=1"))
 		cl := newClient(t, b, kgo.Dialer(b.Dial), kgo.RequestTimeoutOverhead(15*time.Minute))
 		produce(t, cl, 0, 3)
 		b.CheckExactlyOnce(t, "orders")
@@ -122,7 +124,7 @@ func (f *fakeT) wantError(t *testing.T, text string) {
 func TestRunTReports(t *testing.T) {
 	t.Run("a rule that never fired", func(t *testing.T) {
 		var f fakeT
-		b := fencepost.RunT(&f, fencepost.Topic("orders", 1), fencepost.Seed(42), fencepost.Fault("error NOT_LEADER_OR_FOLLOWER before produce topic=order"))
+		b := kafkatest.RunT(&f, kafkatest.Topic("orders", 1), kafkatest.Seed(42), kafkatest.Fault("error NOT_LEADER_OR_FOLLOWER before produce topic=order"))
 		produce(t, newClient(t, b), 0, 2)
 		f.end()
 		f.wantError(t, "fault \"error NOT_LEADER_OR_FOLLOWER before produce topic=order\" never fired\n  saw 2 produce requests, 0 to \"order\": 2 to \"orders\"")
@@ -135,7 +137,7 @@ func TestRunTReports(t *testing.T) {
 	})
 	t.Run("nothing if the test is skipped", func(t *testing.T) {
 		f := fakeT{skipped: true}
-		fencepost.RunT(&f, fencepost.Fault("drop after produce"))
+		kafkatest.RunT(&f, kafkatest.Fault("drop after produce"))
 		f.end()
 		if f.Failed() {
 			t.Errorf("got errors %q", f.errors)
@@ -143,7 +145,7 @@ func TestRunTReports(t *testing.T) {
 	})
 	t.Run("nothing if the test passes", func(t *testing.T) {
 		var f fakeT
-		b := fencepost.RunT(&f, fencepost.Topic("orders", 1), fencepost.Fault(loseEveryAck))
+		b := kafkatest.RunT(&f, kafkatest.Topic("orders", 1), kafkatest.Fault(loseEveryAck))
 		produce(t, newClient(t, b), 0, 1)
 		b.CheckExactlyOnce(&f)
 		f.end()
@@ -159,7 +161,7 @@ func TestRunTReports(t *testing.T) {
 			}
 			f.wantError(t, `did you mean "disconnect"?`)
 		}()
-		fencepost.RunT(&f, fencepost.Fault("disconect after produce"))
+		kafkatest.RunT(&f, kafkatest.Fault("disconect after produce"))
 	})
 }
 
@@ -167,7 +169,7 @@ func TestCheckExactlyOnceReports(t *testing.T) {
 	t.Parallel()
 	t.Run("duplicates", func(t *testing.T) {
 		var f fakeT
-		b := fencepost.RunT(&f, fencepost.Topic("orders", 1), fencepost.Seed(42), fencepost.Fault("disconnect after produce attempt=1"))
+		b := kafkatest.RunT(&f, kafkatest.Topic("orders", 1), kafkatest.Seed(42), kafkatest.Fault("disconnect after produce attempt=1"))
 		produce(t, newClient(t, b, kgo.DisableIdempotentWrite()), 41, 43)
 		b.CheckExactlyOnce(&f, "orders")
 		f.end()
@@ -176,7 +178,7 @@ func TestCheckExactlyOnceReports(t *testing.T) {
 	t.Run("an empty topic", func(t *testing.T) {
 		tier.Need(t, tier.EndToEnd)
 		var f fakeT
-		b := fencepost.RunT(&f, fencepost.Topic("orders", 1), fencepost.Seed(7))
+		b := kafkatest.RunT(&f, kafkatest.Topic("orders", 1), kafkatest.Seed(7))
 		b.CheckExactlyOnce(&f, "orders")
 		f.end()
 		f.wantError(t, "nothing was produced to orders (seed 7)")
@@ -191,26 +193,26 @@ func TestInvalidOptions(t *testing.T) {
 	defer taken.Close()
 	for _, c := range []struct {
 		name   string
-		option fencepost.Option
+		option kafkatest.Option
 		want   string
 	}{
-		{"a port in use", fencepost.Listen(taken.Addr().String()), taken.Addr().String() + " is in use by another program"},
+		{"a port in use", kafkatest.Listen(taken.Addr().String()), taken.Addr().String() + " is in use by another program"},
 		{"an HTTP port in use", fencepost.HTTP(taken.Addr().String()), taken.Addr().String() + " is in use by another program"},
-		{"no port", fencepost.Listen("127.0.0.1"), `invalid address "127.0.0.1": want HOST:PORT, such as 127.0.0.1:9092`},
-		{"an advertised address without host", fencepost.Listen("127.0.0.1:0=:9092"), `invalid address ":9092": want HOST:PORT, such as 127.0.0.1:9092`},
-		{"an advertised port 0", fencepost.Listen("127.0.0.1:0=broker:0"), `invalid address "broker:0": want HOST:PORT, such as 127.0.0.1:9092`},
-		{"a topic name", fencepost.Topic("or ders", 1), `topic "or ders": Topic name is invalid: 'or ders' contains one or more characters other than ASCII alphanumerics, '.', '_' and '-'`},
-		{"no partitions", fencepost.Topic("orders", 0), `topic "orders": Number of partitions was set to an invalid non-positive value.`},
-		{"a config without value", fencepost.Topic("orders", 1, "retention.ms"), `topic "orders": invalid config "retention.ms": want key=value`},
-		{"an unknown config", fencepost.Topic("orders", 1, "retention=1"), `topic "orders": Unknown topic config name: retention`},
-		{"a topic spec", fencepost.TopicSpec("orders:many"), `topic "orders:many": invalid number of partitions "many": want NAME[:PARTITIONS[:key=value,...]], such as orders:3`},
-		{"default partitions", fencepost.Partitions(0), "invalid number of partitions 0: want 1 to 10000"},
-		{"a policy", fencepost.UnknownProducer("maybe"), `unknown producer policy "maybe": want `},
-		{"memory", fencepost.Memory(0), "invalid memory limit 0: want 1 or more bytes"},
+		{"no port", kafkatest.Listen("127.0.0.1"), `invalid address "127.0.0.1": want HOST:PORT, such as 127.0.0.1:9092`},
+		{"an advertised address without host", kafkatest.Listen("127.0.0.1:0=:9092"), `invalid address ":9092": want HOST:PORT, such as 127.0.0.1:9092`},
+		{"an advertised port 0", kafkatest.Listen("127.0.0.1:0=broker:0"), `invalid address "broker:0": want HOST:PORT, such as 127.0.0.1:9092`},
+		{"a topic name", kafkatest.Topic("or ders", 1), `topic "or ders": Topic name is invalid: 'or ders' contains one or more characters other than ASCII alphanumerics, '.', '_' and '-'`},
+		{"no partitions", kafkatest.Topic("orders", 0), `topic "orders": Number of partitions was set to an invalid non-positive value.`},
+		{"a config without value", kafkatest.Topic("orders", 1, "retention.ms"), `topic "orders": invalid config "retention.ms": want key=value`},
+		{"an unknown config", kafkatest.Topic("orders", 1, "retention=1"), `topic "orders": Unknown topic config name: retention`},
+		{"a topic spec", kafkatest.TopicSpec("orders:many"), `topic "orders:many": invalid number of partitions "many": want NAME[:PARTITIONS[:key=value,...]], such as orders:3`},
+		{"default partitions", kafkatest.Partitions(0), "invalid number of partitions 0: want 1 to 10000"},
+		{"a policy", kafkatest.UnknownProducer("maybe"), `unknown producer policy "maybe": want `},
+		{"memory", kafkatest.Memory(0), "invalid memory limit 0: want 1 or more bytes"},
 		{"a scenario", fencepost.Scenario("testdata/none.yaml"), "testdata/none.yaml"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			b, err := fencepost.Run(c.option)
+			b, err := kafkatest.Run(c.option)
 			if err == nil {
 				b.Close()
 				t.Fatal("got no error")
@@ -223,15 +225,15 @@ func TestInvalidOptions(t *testing.T) {
 }
 
 func TestListenError(t *testing.T) {
-	_, err := fencepost.Run(fencepost.Listen("127.0.0.1:99999"))
-	var listen *fencepost.ListenError
+	_, err := kafkatest.Run(kafkatest.Listen("127.0.0.1:99999"))
+	var listen *kafkatest.ListenError
 	if !errors.As(err, &listen) || listen.Address != "127.0.0.1:99999" || errors.Unwrap(listen) == nil {
 		t.Errorf("got error %v", err)
 	}
 }
 
 func TestListenAdvertised(t *testing.T) {
-	b := fencepost.RunT(t, fencepost.Topic("orders", 1), fencepost.Listen("127.0.0.1:0"), fencepost.Listen("127.0.0.1:0=localhost:4711"))
+	b := kafkatest.RunT(t, kafkatest.Topic("orders", 1), kafkatest.Listen("127.0.0.1:0"), kafkatest.Listen("127.0.0.1:0=localhost:4711"))
 	addrs := b.Addrs()
 	if len(addrs) != 2 || addrs[0] == addrs[1] || b.Addr() != addrs[0] {
 		t.Fatalf("the addresses are %q", addrs)
@@ -244,7 +246,7 @@ func TestListenAdvertised(t *testing.T) {
 }
 
 // advertised returns the addresses of all brokers in the response to a Metadata request.
-func advertised(t *testing.T, b *fencepost.Broker, addr string) string {
+func advertised(t *testing.T, b *kafkatest.Broker, addr string) string {
 	t.Helper()
 	resp, err := newClient(t, b, kgo.SeedBrokers(addr)).SeedBrokers()[0].Request(t.Context(), kmsg.NewPtrMetadataRequest())
 	if err != nil {
@@ -258,7 +260,7 @@ func advertised(t *testing.T, b *fencepost.Broker, addr string) string {
 }
 
 func TestAdvertise(t *testing.T) {
-	b := fencepost.RunT(t, fencepost.Brokers(2), fencepost.Listen("127.0.0.1:0"), fencepost.Listen("127.0.0.1:0=kafka:9092"))
+	b := kafkatest.RunT(t, kafkatest.Brokers(2), kafkatest.Listen("127.0.0.1:0"), kafkatest.Listen("127.0.0.1:0=kafka:9092"))
 	if err := b.Advertise("localhost"); err == nil {
 		t.Error("Advertise gave no error for an address without a port")
 	}
@@ -279,7 +281,7 @@ func TestAdvertise(t *testing.T) {
 }
 
 func TestReset(t *testing.T) {
-	b := fencepost.RunT(t, fencepost.Topic("orders", 1), fencepost.Fault(loseEveryAck))
+	b := kafkatest.RunT(t, kafkatest.Topic("orders", 1), kafkatest.Fault(loseEveryAck))
 	cl := newClient(t, b)
 	produce(t, cl, 0, 2)
 	b.Reset()
@@ -297,7 +299,7 @@ func TestReset(t *testing.T) {
 }
 
 func TestFaultRules(t *testing.T) {
-	b := fencepost.RunT(t)
+	b := kafkatest.RunT(t)
 	if err := b.Fault("drop after produce name=lost"); err != nil {
 		t.Fatal(err)
 	}
@@ -316,7 +318,7 @@ func TestFaultRules(t *testing.T) {
 }
 
 func TestCloseTwice(t *testing.T) {
-	b, err := fencepost.Run()
+	b, err := kafkatest.Run()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -328,7 +330,7 @@ func TestCloseTwice(t *testing.T) {
 }
 
 func TestMemoryLimit(t *testing.T) {
-	b := fencepost.RunT(t, fencepost.Topic("orders", 1), fencepost.Memory(600))
+	b := kafkatest.RunT(t, kafkatest.Topic("orders", 1), kafkatest.Memory(600))
 	cl := newClient(t, b, kgo.RecordRetries(1), kgo.ProducerBatchCompression(kgo.NoCompression()))
 	produce(t, cl, 0, 1)
 	large := kgo.StringRecord(strings.Repeat("x", 1000))
@@ -343,7 +345,7 @@ func TestMemoryLimit(t *testing.T) {
 
 // TestHold holds a request until its client has left, and then releases it.
 func TestHold(t *testing.T) {
-	b := fencepost.RunT(t, fencepost.Topic("orders", 1), fencepost.Fault("hold before produce name=late"))
+	b := kafkatest.RunT(t, kafkatest.Topic("orders", 1), kafkatest.Fault("hold before produce name=late"))
 	cl := newClient(t, b)
 	cl.Produce(t.Context(), kgo.StringRecord("late"), nil)
 	if err := b.WaitFired(t.Context(), "late", 1); err != nil {
@@ -356,7 +358,7 @@ func TestHold(t *testing.T) {
 	if err := b.Release("late"); err != nil {
 		t.Error(err)
 	}
-	b.Finish(t.Context())
+	server.Of(b).Finish(t.Context())
 	if records, err := b.Records("orders"); err != nil || len(records) != 1 {
 		t.Errorf("got %d records (%v) after the release, want 1", len(records), err)
 	}

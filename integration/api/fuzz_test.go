@@ -13,8 +13,8 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/wire"
+	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"go.uber.org/zap"
 	"go.uber.org/zap/zapcore"
@@ -51,16 +51,16 @@ func FuzzConnection(f *testing.F) {
 }
 
 // runFuzzed starts a broker. The returned function sends bytes to it, in virtual time, and closes it.
-func runFuzzed(t *testing.T, options ...fencepost.Option) func(sent []byte) {
+func runFuzzed(t *testing.T, options ...kafkatest.Option) func(sent []byte) {
 	core, logs := observer.New(zapcore.ErrorLevel)
 	options = append(options,
-		fencepost.InMemory(), fencepost.Topic("orders", 3), fencepost.Seed(1), fencepost.UnknownProducer("accept"),
-		fencepost.Memory(64<<20), fencepost.Log(zap.New(core)),
+		kafkatest.InMemory(), kafkatest.Topic("orders", 3), kafkatest.Seed(1), kafkatest.UnknownProducer("accept"),
+		kafkatest.Memory(64<<20), kafkatest.Log(zap.New(core)),
 	)
 	for _, rule := range fuzzFaults {
-		options = append(options, fencepost.Fault(rule))
+		options = append(options, kafkatest.Fault(rule))
 	}
-	b, err := fencepost.Run(options...)
+	b, err := kafkatest.Run(options...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -74,7 +74,7 @@ func runFuzzed(t *testing.T, options ...fencepost.Option) func(sent []byte) {
 		synctest.Wait()
 		c.Close()
 		b.Close()
-		if _, err := b.Verdict(context.Background(), fencepost.Query{}); err != nil {
+		if _, err := b.Verdict(context.Background(), kafkatest.Query{}); err != nil {
 			t.Errorf("Verdict: %v", err)
 		}
 		for _, e := range logs.All() {

@@ -8,20 +8,21 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // TestShareGroupInVerdict has a group that finds records from before its start. It accepts one, rejects one, and releases one twice.
 func TestShareGroupInVerdict(t *testing.T) {
-	earliest := fencepost.GroupConfig("share.auto.offset.reset=earliest")
-	t.Run("in memory", func(t *testing.T) { wantShareLine(t, fencepost.RunT(t, earliest)) })
+	earliest := kafkatest.GroupConfig("share.auto.offset.reset=earliest")
+	t.Run("in memory", func(t *testing.T) { wantShareLine(t, kafkatest.RunT(t, earliest)) })
 	t.Run("in front of a cluster", func(t *testing.T) {
-		wantShareLine(t, fencepost.RunT(t, fencepost.Upstream(fencepost.RunT(t, earliest).Addr())))
+		wantShareLine(t, kafkatest.RunT(t, fencepost.Upstream(kafkatest.RunT(t, earliest).Addr())))
 	})
 }
 
-func wantShareLine(t *testing.T, b *fencepost.Broker) {
+func wantShareLine(t *testing.T, b *kafkatest.Broker) {
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	producer := clientOf(t, b, kgo.DefaultProduceTopic("orders"))
@@ -39,7 +40,7 @@ func wantShareLine(t *testing.T, b *fencepost.Broker) {
 			t.Fatal(err)
 		}
 	}
-	v, err := b.Verdict(ctx, fencepost.Query{Final: true})
+	v, err := b.Verdict(ctx, kafkatest.Query{Final: true})
 	const want = `share group "g" consumed 3 records of orders: 1 read again, 1 rejected, lag 1`
 	if err != nil || !v.State.Passed() || !strings.HasSuffix(v.String(), want+"\n") {
 		t.Errorf("got error %v and the verdict\n%s\nwant the last line %s", err, v, want)
@@ -48,7 +49,7 @@ func wantShareLine(t *testing.T, b *fencepost.Broker) {
 
 func TestGroupConfig(t *testing.T) {
 	const name = "share.auto.offset.reset"
-	b := fencepost.RunT(t, fencepost.HTTP("127.0.0.1:0"), fencepost.GroupConfig("a:b:"+name+"=by_duration:PT1H"), fencepost.GroupConfig(name+"=earliest"))
+	b := kafkatest.RunT(t, fencepost.HTTP("127.0.0.1:0"), kafkatest.GroupConfig("a:b:"+name+"=by_duration:PT1H"), kafkatest.GroupConfig(name+"=earliest"))
 	client := clientOf(t, b)
 	want := func(group, value string) {
 		t.Helper()
@@ -94,11 +95,11 @@ func TestGroupConfig(t *testing.T) {
 		"share.auto.offset.rest=earliest": `did you mean "` + name,
 		"share.delivery.count.limit=1":    "Invalid value 1",
 	} {
-		if _, err := fencepost.Run(fencepost.GroupConfig(setting)); err == nil || !strings.Contains(err.Error(), problem) {
+		if _, err := kafkatest.Run(kafkatest.GroupConfig(setting)); err == nil || !strings.Contains(err.Error(), problem) {
 			t.Errorf("%s: got error %v, want %s", setting, err, problem)
 		}
 	}
-	if _, err := fencepost.Run(fencepost.Upstream(b.Addr()), fencepost.GroupConfig(name+"=earliest")); err == nil || !strings.Contains(err.Error(), "real cluster") {
+	if _, err := kafkatest.Run(fencepost.Upstream(b.Addr()), kafkatest.GroupConfig(name+"=earliest")); err == nil || !strings.Contains(err.Error(), "real cluster") {
 		t.Errorf("in front of a real cluster: got error %v", err)
 	}
 }

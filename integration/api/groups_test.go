@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
@@ -11,7 +12,7 @@ import (
 // TestGroupsOverHTTP commits offsets and reads how far the group is behind.
 func TestGroupsOverHTTP(t *testing.T) {
 	for _, brokers := range []int{1, 3} {
-		b := fencepost.RunT(t, fencepost.HTTP("127.0.0.1:0"), fencepost.Brokers(brokers), fencepost.Topic("orders", 1))
+		b := kafkatest.RunT(t, fencepost.HTTP("127.0.0.1:0"), kafkatest.Brokers(brokers), kafkatest.Topic("orders", 1))
 		if got := call(t, b, "GET", "/groups", ""); got != "[]\n" {
 			t.Errorf("got %s, want no groups", got)
 		}

@@ -5,11 +5,12 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/kafkatest"
 )
 
 // TestHTTPHost sends each request to the loopback address. Only its header Host has the name.
 func TestHTTPHost(t *testing.T) {
-	b, err := fencepost.Run(fencepost.HTTP("0.0.0.0:0"), fencepost.RegistryListen("0.0.0.0:0"), fencepost.Listen("127.0.0.1:0=kafka.example:9092"))
+	b, err := kafkatest.Run(fencepost.HTTP("0.0.0.0:0"), fencepost.RegistryListen("0.0.0.0:0"), kafkatest.Listen("127.0.0.1:0=kafka.example:9092"))
 	if err != nil {
 		t.Fatal(err)
 	}

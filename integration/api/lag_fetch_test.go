@@ -8,6 +8,7 @@ import (
 
 	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/wire"
+	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -88,7 +89,7 @@ func TestLagFetch(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				b := fencepost.RunT(t, fencepost.InMemory(), fencepost.Topic("orders", 2), fencepost.Fault(lagOfPartition0))
+				b := kafkatest.RunT(t, kafkatest.InMemory(), kafkatest.Topic("orders", 2), kafkatest.Fault(lagOfPartition0))
 				r := newLagReader(t, b, kgo.Dialer(b.Dial), kgo.ProducerLinger(0))
 				defer r.client.Close()
 				r.write(c.before...)
@@ -123,7 +124,7 @@ func TestLagFetch(t *testing.T) {
 func TestLagKeepsRecords(t *testing.T) {
 	for name, inFront := range map[string]bool{"in memory": false, "in front of a cluster": true} {
 		t.Run(name, func(t *testing.T) {
-			cluster := fencepost.RunT(t, fencepost.Topic("orders", 2))
+			cluster := kafkatest.RunT(t, kafkatest.Topic("orders", 2))
 			direct := newLagReader(t, cluster, kgo.ProducerBatchCompression(kgo.NoCompression()))
 			for i := range 20 {
 				record := &kgo.Record{Partition: int32(i % 2), Value: bytes.Repeat([]byte{byte(i)}, 20_000)}
@@ -134,7 +135,7 @@ func TestLagKeepsRecords(t *testing.T) {
 			want := bytes.Clone(direct.send(direct.lagFetch(1, 0, 0))[1].RecordBatches)
 			b := cluster
 			if inFront {
-				b = fencepost.RunT(t, fencepost.Upstream(cluster.Bootstrap()))
+				b = kafkatest.RunT(t, fencepost.Upstream(cluster.Bootstrap()))
 			}
 			if err := b.Fault(lagOfPartition0); err != nil {
 				t.Fatal(err)

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
@@ -19,7 +20,7 @@ type lagReader struct {
 	client *kgo.Client
 }
 
-func newLagReader(t *testing.T, b *fencepost.Broker, options ...kgo.Opt) *lagReader {
+func newLagReader(t *testing.T, b *kafkatest.Broker, options ...kgo.Opt) *lagReader {
 	options = append(options, kgo.RecordPartitioner(kgo.ManualPartitioner()))
 	return &lagReader{t, newClient(t, b, options...)}
 }
@@ -64,15 +65,15 @@ func (r *lagReader) want(records string) {
 
 func TestLag(t *testing.T) {
 	const rule = "lag 62s before fetch topic=orders partition=0 name=slow"
-	run := func(name string, rules []string, test func(*testing.T, *fencepost.Broker, *lagReader)) {
+	run := func(name string, rules []string, test func(*testing.T, *kafkatest.Broker, *lagReader)) {
 		for mode, options := range map[string][]kgo.Opt{"with a session": nil, "without a session": {kgo.DisableFetchSessions()}} {
 			t.Run(name+", "+mode, func(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) {
-					brokerOptions := []fencepost.Option{fencepost.InMemory(), fencepost.Topic("orders", 2)}
+					brokerOptions := []kafkatest.Option{kafkatest.InMemory(), kafkatest.Topic("orders", 2)}
 					for _, rule := range rules {
-						brokerOptions = append(brokerOptions, fencepost.Fault(rule))
+						brokerOptions = append(brokerOptions, kafkatest.Fault(rule))
 					}
-					b := fencepost.RunT(t, brokerOptions...)
+					b := kafkatest.RunT(t, brokerOptions...)
 					r := newLagReader(t, b, append(options, kgo.Dialer(b.Dial), kgo.FetchMaxWait(5*time.Second))...)
 					defer r.client.Close()
 					r.startWithAllPartitions()
@@ -87,13 +88,13 @@ func TestLag(t *testing.T) {
 			t.Errorf("the records came after %s, want %s", got, want)
 		}
 	}
-	wantNoSpin := func(t *testing.T, b *fencepost.Broker) {
+	wantNoSpin := func(t *testing.T, b *kafkatest.Broker) {
 		t.Helper()
 		if s := b.Faults()[0]; s.Fired != 1 || s.Seen > 20 {
 			t.Errorf("the rule fired %d times in %d requests, want once, and a Fetch about every 5 s", s.Fired, s.Seen)
 		}
 	}
-	run("the other partition goes on", []string{rule}, func(t *testing.T, b *fencepost.Broker, r *lagReader) {
+	run("the other partition goes on", []string{rule}, func(t *testing.T, b *kafkatest.Broker, r *lagReader) {
 		start := time.Now()
 		r.write(0, 1)
 		r.want("1@0")
@@ -104,22 +105,22 @@ func TestLag(t *testing.T) {
 		wantElapsed(t, start, 62*time.Second)
 		wantNoSpin(t, b)
 	})
-	run("all partitions lag", []string{"lag 62s before fetch"}, func(t *testing.T, b *fencepost.Broker, r *lagReader) {
+	run("all partitions lag", []string{"lag 62s before fetch"}, func(t *testing.T, b *kafkatest.Broker, r *lagReader) {
 		start := time.Now()
 		r.write(0, 1)
 		r.want("0@0 1@0")
 		wantElapsed(t, start, 62*time.Second)
 		wantNoSpin(t, b)
 	})
-	run("several rules", []string{"delay 1ms before fetch times=all", "lag 7s before fetch partition=1", rule}, func(t *testing.T, _ *fencepost.Broker, r *lagReader) {
+	run("several rules", []string{"delay 1ms before fetch times=all", "lag 7s before fetch partition=1", rule}, func(t *testing.T, _ *kafkatest.Broker, r *lagReader) {
 		start := time.Now()
 		r.write(0, 1)
 		r.want("1@0")
 		wantElapsed(t, start, 7*time.Second)
 		r.want("0@0")
 	})
-	for name, end := range map[string]func(*fencepost.Broker, string) error{"released": (*fencepost.Broker).Release, "removed": (*fencepost.Broker).RemoveFault} {
-		run(name, []string{rule}, func(t *testing.T, b *fencepost.Broker, r *lagReader) {
+	for name, end := range map[string]func(*kafkatest.Broker, string) error{"released": (*kafkatest.Broker).Release, "removed": (*kafkatest.Broker).RemoveFault} {
+		run(name, []string{rule}, func(t *testing.T, b *kafkatest.Broker, r *lagReader) {
 			r.write(0, 1)
 			r.want("1@0")
 			time.Sleep(7 * time.Second)
@@ -137,8 +138,8 @@ func TestLag(t *testing.T) {
 }
 
 func TestLagInFrontOfCluster(t *testing.T) {
-	cluster := fencepost.RunT(t, fencepost.Topic("orders", 2))
-	gateway := fencepost.RunT(t, fencepost.Upstream(cluster.Bootstrap()), fencepost.Fault("lag 1h before fetch partition=0 name=slow"))
+	cluster := kafkatest.RunT(t, kafkatest.Topic("orders", 2))
+	gateway := kafkatest.RunT(t, fencepost.Upstream(cluster.Bootstrap()), kafkatest.Fault("lag 1h before fetch partition=0 name=slow"))
 	r := newLagReader(t, gateway, kgo.ConsumeTopics("orders"))
 	r.write(0, 1)
 	r.want("1@0")

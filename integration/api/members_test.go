@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -20,7 +21,7 @@ import (
 
 // A site is a broker, and a name for the topic, group and transactional id of one test.
 type site struct {
-	*fencepost.Broker
+	*kafkatest.Broker
 	t    *testing.T
 	ctx  context.Context // ends before a session or a transaction times out
 	name string
@@ -30,20 +31,20 @@ type site struct {
 func atEachSite(t *testing.T, test func(s site)) {
 	for _, kind := range []string{"in memory", "upstream"} {
 		t.Run(kind, func(t *testing.T) {
-			b := fencepost.RunT(t, fencepost.Brokers(3))
+			b := kafkatest.RunT(t, kafkatest.Brokers(3))
 			if kind == "upstream" {
 				upstream := fencepost.Upstream(b.Bootstrap())
 				if dir := os.Getenv("FENCEPOST_GATEWAY"); filepath.IsAbs(dir) {
 					upstream = fencepost.Upstream("", filepath.Join(dir, "plaintext.properties"))
 				}
-				b = fencepost.RunT(t, upstream)
+				b = kafkatest.RunT(t, upstream)
 			}
 			test(newSite(t, b))
 		})
 	}
 }
 
-func newSite(t *testing.T, b *fencepost.Broker) site {
+func newSite(t *testing.T, b *kafkatest.Broker) site {
 	ctx, cancel := context.WithTimeout(t.Context(), 40*time.Second)
 	t.Cleanup(cancel)
 	s := site{b, t, ctx, fmt.Sprint("billing-", time.Now().UnixNano())}
@@ -69,7 +70,7 @@ func (s site) write(cl *kgo.Client, partitions ...int32) {
 	}
 }
 
-func (s site) group() fencepost.Group {
+func (s site) group() kafkatest.Group {
 	s.t.Helper()
 	all, err := s.Groups(s.ctx)
 	s.must(err)
@@ -78,11 +79,11 @@ func (s site) group() fencepost.Group {
 			return g
 		}
 	}
-	return fencepost.Group{}
+	return kafkatest.Group{}
 }
 
 // until polls for a state that no method waits for.
-func (s site) until(holds func(fencepost.Group) bool) {
+func (s site) until(holds func(kafkatest.Group) bool) {
 	s.t.Helper()
 	for !holds(s.group()) {
 		select {
@@ -143,8 +144,8 @@ func (s site) deadMember(protocol string, instanceID *string) {
 // awaitMember waits until the group lists a client. Apache Kafka lists a new group only after its first record is replicated.
 func (s site) awaitMember(clientID string) {
 	s.t.Helper()
-	s.until(func(g fencepost.Group) bool {
-		return s.t.Failed() || slices.ContainsFunc(g.Members, func(m fencepost.Member) bool { return m.ClientID == clientID })
+	s.until(func(g kafkatest.Group) bool {
+		return s.t.Failed() || slices.ContainsFunc(g.Members, func(m kafkatest.Member) bool { return m.ClientID == clientID })
 	})
 }
 
@@ -190,14 +191,14 @@ func TestRemoveMembersDuringRebalance(t *testing.T) {
 			s.deadMember("classic", nil)
 			dead := s.group().Members[0].ID
 			s.consumer("classic")
-			s.until(func(g fencepost.Group) bool { return len(g.Members) == 2 })
+			s.until(func(g kafkatest.Group) bool { return len(g.Members) == 2 })
 			s.wantMissing("is in state PreparingRebalance", func(ctx context.Context) error { return s.WaitAssigned(ctx, s.name, 1) })
 			s.must(s.RemoveMembers(s.ctx, s.name, dead))
 			s.must(s.WaitAssigned(s.ctx, s.name, 1))
 		})
 	})
 	t.Run("in which clients died while they joined", func(t *testing.T) {
-		s := newSite(t, fencepost.RunT(t))
+		s := newSite(t, kafkatest.RunT(t))
 		s.deadMember("classic", nil)
 		waiting := s.client()
 		first, err := s.joinClassic(waiting, "", nil)
@@ -209,7 +210,7 @@ func TestRemoveMembersDuringRebalance(t *testing.T) {
 			defer close(ended)
 			s.joinClassic(waiting, first.MemberID, nil)
 		}()
-		s.until(func(g fencepost.Group) bool { return len(g.Members) == 2 })
+		s.until(func(g kafkatest.Group) bool { return len(g.Members) == 2 })
 		s.must(s.RemoveMembers(s.ctx, s.name))
 		<-ended
 		s.deadMember("classic", nil)
@@ -227,7 +228,7 @@ func TestLagAndPositions(t *testing.T) {
 		for n := 0; n < 5 && s.ctx.Err() == nil; {
 			n += cl.PollFetches(s.ctx).NumRecords()
 		}
-		s.until(func(g fencepost.Group) bool {
+		s.until(func(g kafkatest.Group) bool {
 			return len(g.Partitions) == 2 && g.Partitions[0].Position == 2 && g.Partitions[1].Position == 3
 		})
 		s.must(cl.CommitRecords(s.ctx, &kgo.Record{Topic: s.name, Offset: 0, LeaderEpoch: -1}))
@@ -249,7 +250,7 @@ func TestLagAndPositions(t *testing.T) {
 
 func TestAbortTransaction(t *testing.T) {
 	atEachSite(t, func(s site) {
-		open := func() (mine []fencepost.Transaction) {
+		open := func() (mine []kafkatest.Transaction) {
 			all, err := s.Transactions(s.ctx)
 			s.must(err)
 			for _, x := range all {
@@ -296,7 +297,7 @@ func TestWaitConsumed(t *testing.T) {
 		})
 	})
 	t.Run("with a partition that has no leader", func(t *testing.T) {
-		s := newSite(t, fencepost.RunT(t, fencepost.Brokers(3)))
+		s := newSite(t, kafkatest.RunT(t, kafkatest.Brokers(3)))
 		cl := s.client()
 		_, err := kadm.NewClient(cl).CreateTopic(s.ctx, 3, 1, nil, "single")
 		s.must(err)

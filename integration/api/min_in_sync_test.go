@@ -3,7 +3,7 @@ package api
 import (
 	"testing"
 
-	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
@@ -11,11 +11,11 @@ import (
 func TestEligibleLeader(t *testing.T) {
 	for _, tt := range []struct {
 		name    string
-		down    func(*fencepost.Broker) error
+		down    func(*kafkatest.Broker) error
 		elected bool
 	}{
-		{"stopped", func(b *fencepost.Broker) error { return b.StopBroker(2) }, true},
-		{"crashed", func(b *fencepost.Broker) error { return b.CrashBroker(2, fencepost.Crash{}) }, false},
+		{"stopped", func(b *kafkatest.Broker) error { return b.StopBroker(2) }, true},
+		{"crashed", func(b *kafkatest.Broker) error { return b.CrashBroker(2, kafkatest.Crash{}) }, false},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			must := func(err error) {
@@ -24,7 +24,7 @@ func TestEligibleLeader(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			b := fencepost.RunT(t, fencepost.Brokers(2), fencepost.Topic("orders", 1, "min.insync.replicas=2", "unclean.leader.election.enable=false"))
+			b := kafkatest.RunT(t, kafkatest.Brokers(2), kafkatest.Topic("orders", 1, "min.insync.replicas=2", "unclean.leader.election.enable=false"))
 			must(tt.down(b))
 			client := newClient(t, b, kgo.RequiredAcks(kgo.LeaderAck()), kgo.DisableIdempotentWrite())
 			produce(t, client, 0, 1)
@@ -38,9 +38,9 @@ func TestEligibleLeader(t *testing.T) {
 			must(b.StartBroker(1))
 			records, err := b.Records("orders")
 			must(err)
-			v, err := b.Verdict(t.Context(), fencepost.Query{Final: true})
+			v, err := b.Verdict(t.Context(), kafkatest.Query{Final: true})
 			must(err)
-			if lost := len(records) == 0; lost != tt.elected || lost != (v.State == fencepost.NotExactlyOnce) {
+			if lost := len(records) == 0; lost != tt.elected || lost != (v.State == kafkatest.NotExactlyOnce) {
 				t.Errorf("got %d records and %v", len(records), v)
 			}
 		})

@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 
 	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"go.uber.org/zap"
@@ -16,23 +17,23 @@ import (
 const paymentsNote = "a client asked for the topic payments, which does not exist: create it with --topic payments, or in a running broker with fencepost topics create payments"
 
 func TestMissingTopic(t *testing.T) {
-	produce := func(t *testing.T, _ *fencepost.Broker, cl *kgo.Client) {
+	produce := func(t *testing.T, _ *kafkatest.Broker, cl *kgo.Client) {
 		cl.ProduceSync(t.Context(), &kgo.Record{Topic: "payments"})
 	}
 	for name, c := range map[string]struct {
 		client          []kgo.Opt
-		act             func(*testing.T, *fencepost.Broker, *kgo.Client)
+		act             func(*testing.T, *kafkatest.Broker, *kgo.Client)
 		warnings, notes []string
 	}{
 		"a default producer":             {nil, produce, []string{paymentsNote}, []string{paymentsNote}},
 		"a producer that creates topics": {[]kgo.Opt{kgo.AllowAutoTopicCreation()}, produce, nil, nil},
-		"a client that looks, and then creates the topic": {act: func(t *testing.T, b *fencepost.Broker, cl *kgo.Client) {
+		"a client that looks, and then creates the topic": {act: func(t *testing.T, b *kafkatest.Broker, cl *kgo.Client) {
 			askFor(t, cl, "payments")
 			if err := b.CreateTopic("payments", 1); err != nil {
 				t.Fatal(err)
 			}
 		}},
-		"after a reset": {warnings: []string{paymentsNote}, act: func(t *testing.T, b *fencepost.Broker, cl *kgo.Client) {
+		"after a reset": {warnings: []string{paymentsNote}, act: func(t *testing.T, b *kafkatest.Broker, cl *kgo.Client) {
 			produce(t, b, cl)
 			b.Reset()
 		}},
@@ -40,7 +41,7 @@ func TestMissingTopic(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				core, log := observer.New(zap.WarnLevel)
-				b := fencepost.RunT(t, fencepost.InMemory(), fencepost.AutoCreate(true), fencepost.Log(zap.New(core)))
+				b := kafkatest.RunT(t, kafkatest.InMemory(), kafkatest.AutoCreate(true), kafkatest.Log(zap.New(core)))
 				c.act(t, b, dialingClient(t, b, c.client...))
 				var warnings []string
 				for _, entry := range log.All() {
@@ -70,16 +71,16 @@ func TestFailedTestNamesMissingTopic(t *testing.T) {
 	var failed failedTest
 	synctest.Test(t, func(t *testing.T) {
 		failed.T = t
-		askFor(t, dialingClient(t, fencepost.RunT(&failed, fencepost.InMemory())), "payments")
+		askFor(t, dialingClient(t, kafkatest.RunT(&failed, kafkatest.InMemory())), "payments")
 	})
-	const want = `a client asked for the topic payments, which does not exist: create it with fencepost.Topic("payments", 1)`
+	const want = `a client asked for the topic payments, which does not exist: create it with kafkatest.Topic("payments", 1)`
 	if !slices.Contains(failed.log, want) {
 		t.Errorf("got the log %q, want %q in it", failed.log, want)
 	}
 }
 
 func TestMissingTopicBehindClosedGateway(t *testing.T) {
-	gateway := fencepost.RunT(t, fencepost.Upstream(fencepost.RunT(t).Addr()))
+	gateway := kafkatest.RunT(t, fencepost.Upstream(kafkatest.RunT(t).Addr()))
 	cl, err := kgo.NewClient(kgo.SeedBrokers(gateway.Addr()))
 	if err != nil {
 		t.Fatal(err)
@@ -96,7 +97,7 @@ func TestMissingTopicBehindClosedGateway(t *testing.T) {
 
 func TestMissingTopicsAreLimited(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := fencepost.RunT(t, fencepost.InMemory())
+		b := kafkatest.RunT(t, kafkatest.InMemory())
 		cl := dialingClient(t, b)
 		for i := range 150 {
 			askFor(t, cl, fmt.Sprint("topic-", i))
@@ -107,7 +108,7 @@ func TestMissingTopicsAreLimited(t *testing.T) {
 	})
 }
 
-func dialingClient(t *testing.T, b *fencepost.Broker, options ...kgo.Opt) *kgo.Client {
+func dialingClient(t *testing.T, b *kafkatest.Broker, options ...kgo.Opt) *kgo.Client {
 	cl, err := kgo.NewClient(append(options, kgo.SeedBrokers(b.Addr()), kgo.Dialer(b.Dial))...)
 	if err != nil {
 		t.Fatal(err)
@@ -124,7 +125,7 @@ func askFor(t *testing.T, cl *kgo.Client, topic string) {
 	}
 }
 
-func notesOf(t *testing.T, b *fencepost.Broker) []string {
+func notesOf(t *testing.T, b *kafkatest.Broker) []string {
 	v, err := b.Verdict(t.Context())
 	if err != nil {
 		t.Fatal(err)

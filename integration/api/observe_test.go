@@ -8,10 +8,11 @@ import (
 
 	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/web"
+	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-func wantCounts(t *testing.T, b *fencepost.Broker, want map[string]int) {
+func wantCounts(t *testing.T, b *kafkatest.Broker, want map[string]int) {
 	t.Helper()
 	for rule, n := range want {
 		if got, err := b.Fired(rule); got != n || err != nil {
@@ -22,8 +23,8 @@ func wantCounts(t *testing.T, b *fencepost.Broker, want map[string]int) {
 
 func TestObserve(t *testing.T) {
 	const billing, other = "observe before offset_commit group=billing", "observe before offset_commit group=other"
-	b := fencepost.RunT(t, fencepost.Topic("orders", 1), fencepost.Fault(billing), fencepost.Fault(other),
-		fencepost.Fault("observe after produce name=writes"), fencepost.Fault("error REQUEST_TIMED_OUT before offset_commit"))
+	b := kafkatest.RunT(t, kafkatest.Topic("orders", 1), kafkatest.Fault(billing), kafkatest.Fault(other),
+		kafkatest.Fault("observe after produce name=writes"), kafkatest.Fault("error REQUEST_TIMED_OUT before offset_commit"))
 	produce(t, newClient(t, b), 0, 3)
 	consumer := newClient(t, b, kgo.ConsumerGroup("billing"), kgo.ConsumeTopics("orders"), kgo.DisableAutoCommit())
 	if err := consumer.PollFetches(t.Context()).Err(); err != nil {
@@ -45,24 +46,24 @@ func TestObserve(t *testing.T) {
 }
 
 func TestObserveLostBatch(t *testing.T) {
-	b := fencepost.RunT(t, fencepost.Topic("orders", 1), fencepost.Brokers(2),
-		fencepost.Fault("crash lose after produce"), fencepost.Fault("observe after produce name=writes"))
+	b := kafkatest.RunT(t, kafkatest.Topic("orders", 1), kafkatest.Brokers(2),
+		kafkatest.Fault("crash lose after produce"), kafkatest.Fault("observe after produce name=writes"))
 	produce(t, newClient(t, b, kgo.DisableIdempotentWrite(), kgo.RequiredAcks(kgo.LeaderAck())), 0, 1)
 	wantCounts(t, meanDamage(t, b), map[string]int{"writes": 1})
 }
 
 func TestObserveRetries(t *testing.T) {
-	observers := []fencepost.Option{fencepost.Fault("observe before produce batch=new name=new"), fencepost.Fault("observe before produce batch=retry name=retry")}
-	for name, start := range map[string]func(t *testing.T, options ...fencepost.Option) *fencepost.Broker{
-		"broker": func(t *testing.T, options ...fencepost.Option) *fencepost.Broker {
-			return fencepost.RunT(t, append(options, observers...)...)
+	observers := []kafkatest.Option{kafkatest.Fault("observe before produce batch=new name=new"), kafkatest.Fault("observe before produce batch=retry name=retry")}
+	for name, start := range map[string]func(t *testing.T, options ...kafkatest.Option) *kafkatest.Broker{
+		"broker": func(t *testing.T, options ...kafkatest.Option) *kafkatest.Broker {
+			return kafkatest.RunT(t, append(options, observers...)...)
 		},
-		"gateway": func(t *testing.T, options ...fencepost.Option) *fencepost.Broker {
-			return fencepost.RunT(t, append(observers, fencepost.Upstream(fencepost.RunT(t, options...).Bootstrap()))...)
+		"gateway": func(t *testing.T, options ...kafkatest.Option) *kafkatest.Broker {
+			return kafkatest.RunT(t, append(observers, fencepost.Upstream(kafkatest.RunT(t, options...).Bootstrap()))...)
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			b := start(t, fencepost.Topic("orders", 1), fencepost.Fault("error INVALID_RECORD before produce nth=2"))
+			b := start(t, kafkatest.Topic("orders", 1), kafkatest.Fault("error INVALID_RECORD before produce nth=2"))
 			cl := newClient(t, b, kgo.DisableIdempotentWrite())
 			for i := range 4 { // the third is a retry with other bytes
 				record := &kgo.Record{Value: []byte("same"), Headers: []kgo.RecordHeader{{Key: strings.Repeat("a", i+1)}}}
@@ -77,12 +78,13 @@ func TestObserveRetries(t *testing.T) {
 
 func TestObserveInSuite(t *testing.T) {
 	const test, class = "/scenario?scope=test ", "/scenario?scope=class "
-	const shared, own, fault = "observe before produce name=n", "observe before fetch", "drop after fetch"
-	flags := []fencepost.Option{fencepost.Fault(suiteRule), fencepost.Fault(shared)}
+	const shared, own, fault = "observe before produce name=n", "observe before fetch", "drop after produce"
+	flags := []kafkatest.Option{kafkatest.Fault(suiteRule), kafkatest.Fault(shared)}
 	for name, c := range map[string]struct{ steps, want []string }{
 		"an observer in the scenario": {[]string{test + "faults: [" + own + "]"}, []string{suiteRule, shared, own}},
 		"an added observer":           {[]string{test, "/faults " + own}, []string{suiteRule, shared, own}},
 		"a fault in the scenario":     {[]string{class + "faults: [" + fault + "]"}, []string{shared, fault}},
+		"a fault at another API":      {[]string{test + "faults: [drop after fetch]"}, []string{suiteRule, shared, "drop after fetch"}},
 		"an observer, then a fault":   {[]string{test, "/faults " + own, "/faults " + fault}, []string{shared, own, fault}},
 		"the same observer":           {[]string{test + "faults: [" + shared + "]"}, []string{suiteRule, shared}},
 		"the same name":               {[]string{test, "/faults " + own + " name=n"}, []string{suiteRule, own + " name=n"}},

@@ -10,6 +10,7 @@ import (
 
 	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
+	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/google/go-cmp/cmp"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -18,7 +19,7 @@ import (
 )
 
 // call sends an HTTP request to a broker and returns the body of the response.
-func call(t *testing.T, b *fencepost.Broker, method, path, body string) string {
+func call(t *testing.T, b *kafkatest.Broker, method, path, body string) string {
 	t.Helper()
 	req, err := http.NewRequestWithContext(t.Context(), method, "http://"+b.HTTPAddr()+path, strings.NewReader(body))
 	if err != nil {
@@ -40,14 +41,14 @@ func call(t *testing.T, b *fencepost.Broker, method, path, body string) string {
 // TestRecordsOverHTTP writes records without a producer and reads them back.
 func TestRecordsOverHTTP(t *testing.T) {
 	for _, brokers := range []int{1, 3} {
-		b := fencepost.RunT(t, fencepost.HTTP("127.0.0.1:0"), fencepost.Brokers(brokers), fencepost.Topic("orders", 3))
+		b := kafkatest.RunT(t, fencepost.HTTP("127.0.0.1:0"), kafkatest.Brokers(brokers), kafkatest.Topic("orders", 3))
 		if err := b.Fault("error NOT_LEADER_OR_FOLLOWER before produce times=all name=later"); err != nil {
 			t.Fatal(err)
 		}
 		call(t, b, "POST", "/records/orders", `[
 			{"key": "o-1", "value": "first"}, {"key": "o-3", "value": null, "headers": [{"key": "h", "value": "x"}]},
 			{"value": "without a key"}, {"partition": 2, "value": {"base64": "/w=="}, "time": "2026-01-02T03:04:05Z"}]`)
-		var got []fencepost.Record
+		var got []kafkatest.Record
 		if err := json.Unmarshal([]byte(call(t, b, "GET", "/records/orders?committed=true", "")), &got); err != nil {
 			t.Fatal(err)
 		}
@@ -61,7 +62,7 @@ func TestRecordsOverHTTP(t *testing.T) {
 		if diff := cmp.Diff([]string{"0 o-1=first", "0 =without a key", "1 o-3=", "2 =\xff"}, lines); diff != "" {
 			t.Errorf("the records differ (-want +got):\n%s", diff)
 		}
-		if v, err := b.Verdict(t.Context(), fencepost.Query{}); err != nil || len(v.Topics) != 0 {
+		if v, err := b.Verdict(t.Context(), kafkatest.Query{}); err != nil || len(v.Topics) != 0 {
 			t.Errorf("the verdict counts the records: %s (%v)", v, err)
 		}
 		if got := call(t, b, "GET", "/topics", ""); got != `[{"topic":"orders","partitions":3,"records":4}]`+"\n" {
@@ -75,7 +76,7 @@ func TestRecordsOverHTTP(t *testing.T) {
 
 // Some clients need a plugin for each codec, so records that are written over HTTP are not compressed.
 func TestRecordsOverHTTPAreNotCompressed(t *testing.T) {
-	b := fencepost.RunT(t, fencepost.HTTP("127.0.0.1:0"), fencepost.Topic("orders", 1))
+	b := kafkatest.RunT(t, fencepost.HTTP("127.0.0.1:0"), kafkatest.Topic("orders", 1))
 	call(t, b, "POST", "/records/orders", fmt.Sprintf(`[{"value": %q}]`, strings.Repeat("order ", 100)))
 	client, err := kgo.NewClient(kgo.SeedBrokers(b.Addr()), kgo.ConsumeTopics("orders"))
 	if err != nil {
@@ -88,7 +89,7 @@ func TestRecordsOverHTTPAreNotCompressed(t *testing.T) {
 }
 
 func TestRecordsGetTheTimeOfTheBroker(t *testing.T) {
-	b := fencepost.RunT(t, fencepost.HTTP("127.0.0.1:0"))
+	b := kafkatest.RunT(t, fencepost.HTTP("127.0.0.1:0"))
 	call(t, b, "POST", "/scenario", "topics: [{name: orders, configs: {message.timestamp.type: LogAppendTime}}]")
 	written := call(t, b, "POST", "/records/orders", `[{"value": "a", "time": "2020-01-02T03:04:05Z"}]`)
 	if read := call(t, b, "GET", "/records/orders", ""); written != read || strings.Contains(read, "2020-01-02") {
@@ -97,7 +98,7 @@ func TestRecordsGetTheTimeOfTheBroker(t *testing.T) {
 }
 
 func TestRecordsOfConsumerOffsets(t *testing.T) {
-	b := fencepost.RunT(t, fencepost.HTTP("127.0.0.1:0"), fencepost.Topic("orders", 1))
+	b := kafkatest.RunT(t, fencepost.HTTP("127.0.0.1:0"), kafkatest.Topic("orders", 1))
 	var offsets kadm.Offsets
 	offsets.AddOffset("orders", 0, 0, -1)
 	if err := kadm.NewClient(newClient(t, b)).CommitAllOffsets(t.Context(), "billing", offsets); err != nil {
@@ -109,7 +110,7 @@ func TestRecordsOfConsumerOffsets(t *testing.T) {
 }
 
 func TestRejectedRecordsAreNotStored(t *testing.T) {
-	b := fencepost.RunT(t, fencepost.HTTP("127.0.0.1:0"), fencepost.Brokers(2))
+	b := kafkatest.RunT(t, fencepost.HTTP("127.0.0.1:0"), kafkatest.Brokers(2))
 	call(t, b, "POST", "/scenario", `topics:
   - {name: orders, partitions: 2, configs: {cleanup.policy: compact, max.message.bytes: 1000}}
   - {name: single, partitions: 2, configs: {max.message.bytes: 100}}`)
@@ -156,14 +157,14 @@ func TestRejectedRecordsAreNotStored(t *testing.T) {
 
 // TestRecordWithTimeInMicroseconds has a producer that sends microseconds for milliseconds.
 func TestRecordWithTimeInMicroseconds(t *testing.T) {
-	b := fencepost.RunT(t, fencepost.HTTP("127.0.0.1:0"), fencepost.Topic("orders", 1, "message.timestamp.after.max.ms=9223372036854775807"))
+	b := kafkatest.RunT(t, fencepost.HTTP("127.0.0.1:0"), kafkatest.Topic("orders", 1, "message.timestamp.after.max.ms=9223372036854775807"))
 	batch := fixture.NewBatch([]kmsg.Record{{Value: []byte("late")}}, fixture.WithTimestamp(1766700000000000))
 	req := kmsg.NewPtrProduceRequest()
 	req.Acks, req.Topics = -1, []kmsg.ProduceRequestTopic{{Topic: "orders", Partitions: []kmsg.ProduceRequestTopicPartition{{Records: batch}}}}
 	if _, err := req.RequestWith(t.Context(), newClient(t, b, kgo.MaxVersions(kversion.V3_0_0())).Broker(1)); err != nil {
 		t.Fatal(err)
 	}
-	var got []fencepost.Record
+	var got []kafkatest.Record
 	if err := json.Unmarshal([]byte(call(t, b, "GET", "/records/orders", "")), &got); err != nil || len(got) != 1 || string(got[0].Value) != "late" {
 		t.Errorf("got %v: %v", got, err)
 	}

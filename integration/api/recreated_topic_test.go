@@ -4,8 +4,10 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/internal/server"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 	"github.com/fencepostmq/fencepost/internal/verdict"
+	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
@@ -17,8 +19,8 @@ func TestUpstreamTopicCreatedAgain(t *testing.T) {
 	for _, name := range []string{"through the gateway", "by another client of the cluster"} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			cluster := meanDamage(t, fencepost.RunT(t, fencepost.Topic("orders", 1)))
-			gateway := fencepost.RunT(t, fencepost.Upstream(cluster.Addr()))
+			cluster := meanDamage(t, kafkatest.RunT(t, kafkatest.Topic("orders", 1)))
+			gateway := kafkatest.RunT(t, fencepost.Upstream(cluster.Addr()))
 			by := gateway
 			if name != "through the gateway" {
 				by = cluster
@@ -30,12 +32,12 @@ func TestUpstreamTopicCreatedAgain(t *testing.T) {
 				t.Fatal(err)
 			}
 			produce(t, newClient(t, gateway, once...), 0, 1)
-			gateway.Finish(t.Context())
-			v, err := gateway.Verdict(t.Context(), fencepost.Query{Final: true})
+			server.Of(gateway).Finish(t.Context())
+			v, err := gateway.Verdict(t.Context(), kafkatest.Query{Final: true})
 			if err != nil {
 				t.Fatal(err)
 			}
-			if len(v.Topics) != 2 || !v.Topics[0].Deleted || v.Topics[0].State != fencepost.ExactlyOnce || v.Topics[1].Totals[verdict.Duplicated] != 1 {
+			if len(v.Topics) != 2 || !v.Topics[0].Deleted || v.Topics[0].State != kafkatest.ExactlyOnce || v.Topics[1].Totals[verdict.Duplicated] != 1 {
 				t.Errorf("got %s, want a deleted topic that is exactly once, and a new one with a duplicated record", v)
 			}
 		})
@@ -43,7 +45,7 @@ func TestUpstreamTopicCreatedAgain(t *testing.T) {
 }
 
 // createAgain deletes the topic orders and creates it.
-func createAgain(t *testing.T, b *fencepost.Broker) {
+func createAgain(t *testing.T, b *kafkatest.Broker) {
 	t.Helper()
 	admin := kadm.NewClient(newClient(t, b))
 	if _, err := admin.DeleteTopic(t.Context(), "orders"); err != nil {
@@ -55,13 +57,13 @@ func createAgain(t *testing.T, b *fencepost.Broker) {
 }
 
 func TestTopicCreatedAgainAfterReset(t *testing.T) {
-	b := fencepost.RunT(t, fencepost.Topic("orders", 1))
+	b := kafkatest.RunT(t, kafkatest.Topic("orders", 1))
 	client := newClient(t, b)
 	produce(t, client, 0, 5)
 	b.Reset()
 	createAgain(t, b)
 	produce(t, newClient(t, b), 0, 3)
-	v, err := b.Verdict(t.Context(), fencepost.Query{Final: true})
+	v, err := b.Verdict(t.Context(), kafkatest.Query{Final: true})
 	if err != nil {
 		t.Fatal(err)
 	}

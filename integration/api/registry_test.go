@@ -8,13 +8,14 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/twmb/franz-go/pkg/sr"
 )
 
 const orderSchema = "orders=../../internal/schema/testdata/order.avsc"
 
 func TestRegistry(t *testing.T) {
-	call := func(t *testing.T, b *fencepost.Broker, method, path, body string) string {
+	call := func(t *testing.T, b *kafkatest.Broker, method, path, body string) string {
 		req, _ := http.NewRequest(method, "http://"+b.HTTPAddr()+path, strings.NewReader(body))
 		req.Close = true
 		resp, err := http.DefaultClient.Do(req)
@@ -26,8 +27,8 @@ func TestRegistry(t *testing.T) {
 		return string(text)
 	}
 	t.Run("is off unless asked for", func(t *testing.T) {
-		b := fencepost.RunT(t, fencepost.HTTP("127.0.0.1:0"), fencepost.Topic("orders", 1))
-		if b.RegistryURL() != "" || fencepost.RunT(t, fencepost.KeySchema("orders=long")).RegistryURL() != "" {
+		b := kafkatest.RunT(t, fencepost.HTTP("127.0.0.1:0"), kafkatest.Topic("orders", 1))
+		if b.RegistryURL() != "" || kafkatest.RunT(t, fencepost.KeySchema("orders=long")).RegistryURL() != "" {
 			t.Error("there is a registry")
 		}
 		if got := call(t, b, "GET", "/records/orders?decode=true", ""); !strings.Contains(got, "--registry or --schema") {
@@ -38,7 +39,7 @@ func TestRegistry(t *testing.T) {
 		}
 	})
 	t.Run("decodes with a client's schema, also in the next test", func(t *testing.T) {
-		b := fencepost.RunT(t, fencepost.HTTP("127.0.0.1:0"), fencepost.Registry())
+		b := kafkatest.RunT(t, fencepost.HTTP("127.0.0.1:0"), fencepost.Registry())
 		client, _ := sr.NewClient(sr.URLs(b.RegistryURL()))
 		if s, err := client.CreateSchema(t.Context(), "n-value", sr.Schema{Schema: `"int"`}); err != nil || s.ID != 1 {
 			t.Fatalf("got %+v, %v", s, err)
@@ -53,7 +54,7 @@ func TestRegistry(t *testing.T) {
 		}
 	})
 	t.Run("encodes what is written", func(t *testing.T) {
-		b := fencepost.RunT(t, fencepost.HTTP("127.0.0.1:0"), fencepost.Schema(orderSchema), fencepost.KeySchema("orders=short"))
+		b := kafkatest.RunT(t, fencepost.HTTP("127.0.0.1:0"), fencepost.Schema(orderSchema), fencepost.KeySchema("orders=short"))
 		call(t, b, "POST", "/records/orders", `[{"key": 7, "value": {"id": "a", "cents": 499}}, {"value": {"base64": "/w=="}}]`)
 		got, err := b.Records("orders")
 		if err != nil || string(got[0].Key) != "\x00\x07" || string(got[0].Value) != "\x00\x00\x00\x00\x01\x02a\xe6\x07\x00\x00" || string(got[1].Value) != "\xff" {
@@ -67,8 +68,8 @@ func TestRegistry(t *testing.T) {
 		}
 	})
 	t.Run("on a port that is in use", func(t *testing.T) {
-		_, err := fencepost.Run(fencepost.RegistryListen(fencepost.RunT(t).Addr()))
-		if e, ok := errors.AsType[*fencepost.ListenError](err); !ok || !e.Registry {
+		_, err := kafkatest.Run(fencepost.RegistryListen(kafkatest.RunT(t).Addr()))
+		if e, ok := errors.AsType[*kafkatest.ListenError](err); !ok || !e.Registry {
 			t.Errorf("got %v", err)
 		}
 	})

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -21,7 +21,7 @@ func rejectedLog(f *fakeT) []string {
 func TestFailedTestLogsRejectedRequests(t *testing.T) {
 	t.Run("one line for each API and error", func(t *testing.T) {
 		var f fakeT
-		b := fencepost.RunT(&f, fencepost.Topic("orders", 1, "max.message.bytes=100"), fencepost.Fault("error INVALID_REQUEST before list_groups"))
+		b := kafkatest.RunT(&f, kafkatest.Topic("orders", 1, "max.message.bytes=100"), kafkatest.Fault("error INVALID_REQUEST before list_groups"))
 		client := newClient(t, b, kgo.ProducerBatchCompression(kgo.NoCompression()))
 		admin := kadm.NewClient(client)
 		for partition := range int32(3) {
@@ -49,7 +49,7 @@ func TestFailedTestLogsRejectedRequests(t *testing.T) {
 	})
 	t.Run("at most ten lines", func(t *testing.T) {
 		var f fakeT
-		client := newClient(t, fencepost.RunT(&f))
+		client := newClient(t, kafkatest.RunT(&f))
 		broker := client.SeedBrokers()[0]
 		for _, req := range []kmsg.Request{
 			kmsg.NewPtrHeartbeatRequest(), kmsg.NewPtrJoinGroupRequest(), kmsg.NewPtrSyncGroupRequest(), kmsg.NewPtrLeaveGroupRequest(),

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
+	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -14,19 +14,19 @@ import (
 )
 
 // startIDClient starts a broker with the topic orders and a fixed seed.
-func startIDClient(t *testing.T, options ...fencepost.Option) *idClient {
-	b := fencepost.RunT(t, append(options, fencepost.Topic("orders", 1), fencepost.Seed(7))...)
+func startIDClient(t *testing.T, options ...kafkatest.Option) *idClient {
+	b := kafkatest.RunT(t, append(options, kafkatest.Topic("orders", 1), kafkatest.Seed(7))...)
 	c := &idClient{t: t, broker: b, client: newClient(t, b)}
 	c.orders = c.request(kmsg.NewPtrMetadataRequest()).(*kmsg.MetadataResponse).Topics[0].TopicID
 	return c
 }
 
 // restart closes the broker, and starts another one at its address.
-func (c *idClient) restart(options ...fencepost.Option) *idClient {
+func (c *idClient) restart(options ...kafkatest.Option) *idClient {
 	if err := c.broker.Close(); err != nil {
 		c.t.Fatal(err)
 	}
-	return startIDClient(c.t, append(options, fencepost.Listen(c.broker.Addr()))...)
+	return startIDClient(c.t, append(options, kafkatest.Listen(c.broker.Addr()))...)
 }
 
 // send writes a record, and checks the error of the response.
@@ -83,7 +83,7 @@ func TestProducerOfEarlierBroker(t *testing.T) {
 	t.Run("goes on with accept", func(t *testing.T) {
 		c := startIDClient(t)
 		old := c.newProducerID()
-		c = c.restart(fencepost.UnknownProducer("accept"))
+		c = c.restart(kafkatest.UnknownProducer("accept"))
 		young := c.newProducerID()
 		c.send(young, 0, "new-1", nil)
 		c.send(young, 1, "new-2", nil)
@@ -93,7 +93,7 @@ func TestProducerOfEarlierBroker(t *testing.T) {
 	t.Run("cannot end the transaction of a new one", func(t *testing.T) {
 		c := startIDClient(t).restart()
 		_, old := c.beginTransaction("old-1")
-		c = c.restart(fencepost.UnknownProducer("accept"))
+		c = c.restart(kafkatest.UnknownProducer("accept"))
 		c.beginTransaction("new-1")
 		resp := c.request(&kmsg.EndTxnRequest{TransactionalID: "billing", ProducerID: old, Commit: true}).(*kmsg.EndTxnResponse)
 		if err := kerr.ErrorForCode(resp.ErrorCode); err != kerr.InvalidProducerIDMapping {
@@ -138,7 +138,7 @@ func TestProducerIDsAtFixedPort(t *testing.T) {
 		id, watched := c.newProducerID(), c.broker.WatchFaults(t.Context())
 		c.send(id, 0, "a", nil)
 		c.send(id, 0, "b", nil) // is taken for a retry
-		v, err := c.broker.Verdict(t.Context(), fencepost.Query{Final: true})
+		v, err := c.broker.Verdict(t.Context(), kafkatest.Query{Final: true})
 		if err != nil {
 			t.Fatal(err)
 		}

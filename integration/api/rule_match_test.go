@@ -6,14 +6,14 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 func TestSilentBroker(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := fencepost.RunT(t, fencepost.InMemory(), fencepost.Brokers(2), fencepost.Fault("drop before * node=1 times=all"))
+		b := kafkatest.RunT(t, kafkatest.InMemory(), kafkatest.Brokers(2), kafkatest.Fault("drop before * node=1 times=all"))
 		for i, address := range b.Addrs() {
 			client := newClient(t, b, kgo.Dialer(b.Dial), kgo.SeedBrokers(address))
 			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
@@ -37,8 +37,8 @@ func TestNewBatchAfterAcknowledgement(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				b := fencepost.RunT(t, fencepost.InMemory(), fencepost.Topic("orders", 1), fencepost.Topic("audit", 1),
-					fencepost.Fault("observe before produce topic=orders batch=new name=new"))
+				b := kafkatest.RunT(t, kafkatest.InMemory(), kafkatest.Topic("orders", 1), kafkatest.Topic("audit", 1),
+					kafkatest.Fault("observe before produce topic=orders batch=new name=new"))
 				now := time.Now()
 				first := newClient(t, b, kgo.Dialer(b.Dial), kgo.DisableIdempotentWrite())
 				first.ProduceSync(t.Context(), &kgo.Record{Timestamp: now})

@@ -12,7 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -21,9 +21,9 @@ import (
 )
 
 func TestSASL(t *testing.T) {
-	b := fencepost.RunT(t, fencepost.Topic("orders", 1), fencepost.TLS(), fencepost.SASL("app", "secret"), fencepost.Brokers(2),
-		fencepost.Fault("disconnect after produce attempt=1 times=all"),
-		fencepost.Fault("disconnect after sasl_authenticate"))
+	b := kafkatest.RunT(t, kafkatest.Topic("orders", 1), kafkatest.TLS(), kafkatest.SASL("app", "secret"), kafkatest.Brokers(2),
+		kafkatest.Fault("disconnect after produce attempt=1 times=all"),
+		kafkatest.Fault("disconnect after sasl_authenticate"))
 	login := scram.Auth{User: "app", Pass: "secret"}
 	produce(t, newClient(t, b, kgo.DialTLSConfig(b.TLSConfig()), kgo.SASL(login.AsSha512Mechanism())), 0, 3)
 	b.CheckExactlyOnce(t, "orders")
@@ -38,10 +38,10 @@ func TestSASL(t *testing.T) {
 const lifetime = 10 * time.Second // shorter than the time after which the client closes an idle connection
 
 // inSession runs a test with a broker whose sessions have a lifetime.
-func inSession(t *testing.T, test func(t *testing.T, b *fencepost.Broker)) {
+func inSession(t *testing.T, test func(t *testing.T, b *kafkatest.Broker)) {
 	synctest.Test(t, func(t *testing.T) {
-		b, err := fencepost.Run(fencepost.InMemory(), fencepost.Topic("orders", 1), fencepost.SASL("app", "secret"),
-			fencepost.BrokerConfig(fmt.Sprintf("connections.max.reauth.ms=%d", lifetime.Milliseconds())))
+		b, err := kafkatest.Run(kafkatest.InMemory(), kafkatest.Topic("orders", 1), kafkatest.SASL("app", "secret"),
+			kafkatest.BrokerConfig(fmt.Sprintf("connections.max.reauth.ms=%d", lifetime.Milliseconds())))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -54,7 +54,7 @@ func TestSASLLifetime(t *testing.T) {
 	login := kgo.SASL(plain.Auth{User: "app", Pass: "secret"}.AsMechanism())
 
 	t.Run("the client authenticates again", func(t *testing.T) {
-		inSession(t, func(t *testing.T, b *fencepost.Broker) {
+		inSession(t, func(t *testing.T, b *kafkatest.Broker) {
 			cl := newClient(t, b, kgo.Dialer(b.Dial), login)
 			produce(t, cl, 0, 1)
 			_, connections := b.Connections()
@@ -73,18 +73,18 @@ func TestSASLLifetime(t *testing.T) {
 	})
 
 	t.Run("the verdict names an expired session", func(t *testing.T) {
-		inSession(t, func(t *testing.T, b *fencepost.Broker) {
+		inSession(t, func(t *testing.T, b *kafkatest.Broker) {
 			cl := newClient(t, b, kgo.Dialer(dialWithTokens(b)), kgo.DisableIdempotentWrite(), kgo.RecordRetries(0))
 			produce(t, cl, 0, 1)
 			<-time.After(lifetime)
 			if err := cl.ProduceSync(t.Context(), kgo.StringRecord("lost")).FirstErr(); err == nil {
 				t.Error("no error in an expired session")
 			}
-			v, err := b.Verdict(t.Context(), fencepost.Query{Final: true})
+			v, err := b.Verdict(t.Context(), kafkatest.Query{Final: true})
 			if err != nil {
 				t.Fatal(err)
 			}
-			if want := `caused by "expired session of user app"`; v.State != fencepost.NotExactlyOnce || !strings.Contains(v.String(), want) {
+			if want := `caused by "expired session of user app"`; v.State != kafkatest.NotExactlyOnce || !strings.Contains(v.String(), want) {
 				t.Errorf("got\n%s\nwant %s", v, want)
 			}
 		})
@@ -93,7 +93,7 @@ func TestSASLLifetime(t *testing.T) {
 
 // dialWithTokens returns a dialer that authenticates as in Kafka 0.10: the tokens follow the handshake as
 // they are, and the client does not learn how long the session lasts.
-func dialWithTokens(b *fencepost.Broker) func(context.Context, string, string) (net.Conn, error) {
+func dialWithTokens(b *kafkatest.Broker) func(context.Context, string, string) (net.Conn, error) {
 	return func(ctx context.Context, network, address string) (net.Conn, error) {
 		c, err := b.Dial(ctx, network, address)
 		if err != nil {
@@ -121,7 +121,7 @@ func dialWithTokens(b *fencepost.Broker) func(context.Context, string, string) (
 }
 
 func TestRemoveUser(t *testing.T) {
-	b := fencepost.RunT(t, fencepost.SASL("app", "secret"))
+	b := kafkatest.RunT(t, kafkatest.SASL("app", "secret"))
 	ping := func() error {
 		return newClient(t, b, kgo.SASL(plain.Auth{User: "app", Pass: "secret"}.AsMechanism())).Ping(t.Context())
 	}

@@ -6,12 +6,12 @@ import (
 	"testing"
 	"time"
 
-	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-func clientOf(t *testing.T, b *fencepost.Broker, options ...kgo.Opt) *kgo.Client {
+func clientOf(t *testing.T, b *kafkatest.Broker, options ...kgo.Opt) *kgo.Client {
 	client, err := kgo.NewClient(append(options, kgo.SeedBrokers(b.Addr()), kgo.MetadataMinAge(10*time.Millisecond), kgo.AllowAutoTopicCreation())...)
 	if err != nil {
 		t.Fatal(err)
@@ -21,7 +21,7 @@ func clientOf(t *testing.T, b *fencepost.Broker, options ...kgo.Opt) *kgo.Client
 }
 
 // wantOnlyMember checks the partitions of the only member of the only group, and removes it.
-func wantOnlyMember(ctx context.Context, t *testing.T, b *fencepost.Broker, want string) {
+func wantOnlyMember(ctx context.Context, t *testing.T, b *kafkatest.Broker, want string) {
 	t.Helper()
 	groups, err := b.Groups(ctx)
 	if err != nil || len(groups) != 1 || len(groups[0].Members) != 1 {
@@ -41,7 +41,7 @@ func wantOnlyMember(ctx context.Context, t *testing.T, b *fencepost.Broker, want
 func TestShareGroup(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
-	b := fencepost.RunT(t)
+	b := kafkatest.RunT(t)
 	producer := clientOf(t, b, kgo.DefaultProduceTopic("orders"))
 	_, err := producer.Request(ctx, &kmsg.IncrementalAlterConfigsRequest{Resources: []kmsg.IncrementalAlterConfigsRequestResource{{
 		ResourceType: kmsg.ConfigResourceTypeGroupConfig, ResourceName: "g", Configs: []kmsg.IncrementalAlterConfigsRequestResourceConfig{
@@ -75,7 +75,7 @@ func TestShareGroup(t *testing.T) {
 }
 
 func TestStreamsGroup(t *testing.T) {
-	b := fencepost.RunT(t)
+	b := kafkatest.RunT(t)
 	client := clientOf(t, b, kgo.DefaultProduceTopic("orders"))
 	if err := client.ProduceSync(t.Context(), kgo.StringRecord("order")).FirstErr(); err != nil {
 		t.Fatal(err)

@@ -1,7 +1,9 @@
 package api
 
 import (
+	"bytes"
 	"encoding/json"
+	"errors"
 	"io"
 	"net/http"
 	"strings"
@@ -9,15 +11,16 @@ import (
 
 	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/web"
+	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 const suiteRule = "error REQUEST_TIMED_OUT after produce attempt=1 times=all"
 
 // playSuite takes steps, each an action of a client or the path and body of a POST. It returns the response to a last GET.
-func playSuite(t *testing.T, options []fencepost.Option, steps []string, get string) []byte {
+func playSuite(t *testing.T, options []kafkatest.Option, steps []string, get string) []byte {
 	t.Helper()
-	b, err := fencepost.Run(append(options, fencepost.HTTP("127.0.0.1:0"))...)
+	b, err := kafkatest.Run(append(options, fencepost.HTTP("127.0.0.1:0"))...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -41,14 +44,20 @@ func playSuite(t *testing.T, options []fencepost.Option, steps []string, get str
 	return body
 }
 
-func actInSuite(t *testing.T, b *fencepost.Broker, action string) error {
-	client, err := kgo.NewClient(kgo.SeedBrokers(b.Bootstrap()), kgo.AllowAutoTopicCreation(), kgo.DisableClientMetrics())
+func actInSuite(t *testing.T, b *kafkatest.Broker, action string) error {
+	options := []kgo.Opt{kgo.SeedBrokers(b.Bootstrap()), kgo.AllowAutoTopicCreation(), kgo.DisableClientMetrics()}
+	if action == "acks-0" {
+		options = append(options, kgo.DisableIdempotentWrite(), kgo.RequiredAcks(kgo.NoAck()))
+	}
+	client, err := kgo.NewClient(options...)
 	if err != nil {
 		return err
 	}
 	defer client.Close()
 	switch action {
-	case "produce":
+	case "twice":
+		return errors.Join(actInSuite(t, b, "produce"), actInSuite(t, b, "produce"))
+	case "produce", "acks-0":
 		return client.ProduceSync(t.Context(), &kgo.Record{Topic: "orders"}).FirstErr()
 	case "producer-id":
 		_, _, err := client.ProducerID(t.Context())
@@ -92,10 +101,38 @@ func TestSuiteVerdict(t *testing.T) {
 		"rule of a class without a client": {[]string{class + "faults: [drop after produce]"}, false, wayOut},
 	} {
 		t.Run(name, func(t *testing.T) {
-			body := playSuite(t, []fencepost.Option{fencepost.Fault(suiteRule)}, c.steps, "/verdict?final=true&test=true")
+			body := playSuite(t, []kafkatest.Option{kafkatest.Fault(suiteRule)}, c.steps, "/verdict?final=true&test=true")
 			var v web.Verdict
 			if err := json.Unmarshal(body, &v); err != nil || v.OK != c.ok || !strings.Contains(string(body), c.want) {
 				t.Errorf("got %s (%v), want ok %v and %q", body, err, c.ok, c.want)
+			}
+		})
+	}
+}
+
+// Equal records count after a delay, and after a rule of the test. They do not after a cured rule of the suite.
+func TestVerdictOfSharedRules(t *testing.T) {
+	const test, class = "/scenario?scope=test ", "/scenario?scope=class "
+	for name, c := range map[string]struct {
+		flag  kafkatest.Option
+		steps []string
+		want  string
+	}{
+		"global setup":       {dropAcks, []string{"twice"}, "2 batches: 2 retries"},
+		"only acks=0":        {dropAcks, []string{"acks-0"}, "UNDECIDED: no batch had an acknowledgement to drop"},
+		"each test":          {dropAcks, []string{test, "produce", test, "twice"}, `"suite":{"hits":2,"retries":2,"untested":0}`},
+		"a reset":            {dropAcks, []string{"/scenario", "twice"}, `"hits":2`},
+		"a rule of --fault":  {kafkatest.Fault("nack after produce times=all"), []string{test, "twice"}, `"result":"passed"`},
+		"a delay of --fault": {kafkatest.Fault("delay 1ms after produce"), []string{test, "twice"}, `"result":"undecided"`},
+		"own rule":           {dropAcks, []string{test + "faults: [nack after produce times=all]", "twice"}, `"result":"undecided"`},
+		"added rule":         {dropAcks, []string{test, "/faults nack after produce times=all", "twice"}, `"result":"undecided"`},
+		"rule of a class":    {dropAcks, []string{class + "faults: [nack after produce times=all]", "twice"}, `"result":"undecided"`},
+	} {
+		t.Run(name, func(t *testing.T) {
+			var got bytes.Buffer
+			err := json.Compact(&got, playSuite(t, []kafkatest.Option{c.flag}, c.steps, "/verdict?final=true&test=true"))
+			if err != nil || !strings.Contains(got.String(), c.want) {
+				t.Errorf("got %s (%v), want %s", &got, err, c.want)
 			}
 		})
 	}
@@ -113,24 +150,24 @@ func TestUnusedBrokerWithoutRules(t *testing.T) {
 
 func TestSuiteWarnings(t *testing.T) {
 	const test, none = "/scenario?scope=test ", "[]"
-	rule, topic := fencepost.Fault("delay 1ms after produce"), fencepost.Topic("orders", 3)
+	rule, topic := kafkatest.Fault("delay 1ms after produce"), kafkatest.Topic("orders", 3)
 	for name, c := range map[string]struct {
-		flag  fencepost.Option
+		flag  kafkatest.Option
 		steps []string
 		want  string
 	}{
 		"rule fires in one test":   {rule, []string{test, test, "produce", test}, none},
 		"rule fires in none":       {rule, []string{test, "ping"}, "never fired"},
-		"tests have other rules":   {rule, []string{test + "faults: [drop after fetch]", "produce"}, "never fired"},
+		"tests have other rules":   {rule, []string{test + "faults: [delay 2ms after produce]", "produce"}, "never fired"},
 		"scenario without a scope": {rule, []string{"/scenario", "produce"}, "never fired"},
-		"observer counts nothing":  {fencepost.Fault("observe before produce"), []string{test, "ping"}, none},
+		"observer counts nothing":  {kafkatest.Fault("observe before produce"), []string{test, "ping"}, none},
 		"topic is deleted":         {topic, []string{test}, "--topic orders"},
 		"topic is changed":         {topic, []string{test + "topics: [orders]"}, "--topic orders"},
 		"topic stays":              {topic, []string{"/scenario?scope=test&when=before-test"}, none},
-		"count":                    {fencepost.ExpectRecords("orders", 2), []string{test}, "--records orders=2"},
+		"count":                    {kafkatest.ExpectRecords("orders", 2), []string{test}, "--records orders=2"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if got := playSuite(t, []fencepost.Option{c.flag}, c.steps, "/warnings"); !strings.Contains(string(got), c.want) {
+			if got := playSuite(t, []kafkatest.Option{c.flag}, c.steps, "/warnings"); !strings.Contains(string(got), c.want) {
 				t.Errorf("got %s, want %q", got, c.want)
 			}
 		})

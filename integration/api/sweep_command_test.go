@@ -11,12 +11,13 @@ import (
 
 	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
+	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 func TestWrite(t *testing.T) {
-	b := fencepost.RunT(t, fencepost.Topic("orders", 2))
-	whole := fencepost.Record{Partition: 1, Key: []byte("o-1"), Value: []byte("whole")}
+	b := kafkatest.RunT(t, kafkatest.Topic("orders", 2))
+	whole := kafkatest.Record{Partition: 1, Key: []byte("o-1"), Value: []byte("whole")}
 	if err := b.Write(t.Context(), "orders", "text", []byte{0xff}, map[string]int{"cents": 5}, nil, whole); err != nil {
 		t.Fatal(err)
 	}
@@ -69,10 +70,10 @@ func TestSweepCommand(t *testing.T) {
 		var failing fakeT
 		first, second := service, service
 		first.Report, first.Repeat = filepath.Join(t.TempDir(), "known.json"), 2
-		fencepost.SweepCommand(&failing, first, fencepost.SweepOnly(cell))
+		fencepost.SweepCommand(&failing, first, kafkatest.SweepOnly(cell))
 		second.Baseline = first.Report
-		fencepost.SweepCommand(t, second, fencepost.SweepOnly(cell))
-		for _, want := range []string{"broke in 2 of 2 runs", "duplicated", `"o-11"`, `fencepost.SweepOnly("` + cell + `")`} {
+		fencepost.SweepCommand(t, second, kafkatest.SweepOnly(cell))
+		for _, want := range []string{"broke in 2 of 2 runs", "duplicated", `"o-11"`, `kafkatest.SweepOnly("` + cell + `")`} {
 			if got := strings.Join(failing.errors, "\n"); !strings.Contains(got, want) {
 				t.Errorf("the report lacks %s:\n%s", want, got)
 			}
@@ -85,7 +86,7 @@ func TestSweepCommand(t *testing.T) {
 		if err := os.WriteFile(file, []byte(content), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		wantRejected := func(inputs []string, options ...fencepost.SweepOption) {
+		wantRejected := func(inputs []string, options ...kafkatest.SweepOption) {
 			var failing fakeT
 			defer func() {
 				if got, _ := os.ReadFile(file); recover() != &failing || string(got) != content {
@@ -96,7 +97,7 @@ func TestSweepCommand(t *testing.T) {
 			fencepost.SweepCommand(&failing, fencepost.Program{Command: []string{"true"}, Inputs: inputs, Report: file}, options...)
 		}
 		wantRejected([]string{"orders=" + file})
-		wantRejected(nil, fencepost.SweepBroker(fencepost.Scenario(file)))
+		wantRejected(nil, kafkatest.SweepBroker(fencepost.Scenario(file)))
 	})
 	t.Run("only the list", func(t *testing.T) {
 		t.Parallel()
@@ -110,12 +111,12 @@ func TestSweepCommand(t *testing.T) {
 	})
 	t.Run("at least once", func(t *testing.T) {
 		t.Parallel()
-		fencepost.SweepCommand(t, service, fencepost.SweepOnly(cell), fencepost.SweepBroker(fencepost.Expect("at-least-once")))
+		fencepost.SweepCommand(t, service, kafkatest.SweepOnly(cell), kafkatest.SweepBroker(kafkatest.Expect("at-least-once")))
 	})
 }
 
 func TestCheckLogsDoubts(t *testing.T) {
-	b := fencepost.RunT(t, fencepost.Topic("orders", 1))
+	b := kafkatest.RunT(t, kafkatest.Topic("orders", 1))
 	produce(t, newClient(t, b), 0, 1)
 	produce(t, newClient(t, b), 0, 1)
 	var doubtful fakeT

@@ -7,14 +7,14 @@ import (
 	"os"
 	"testing"
 
-	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 func TestTLS(t *testing.T) {
-	b := fencepost.RunT(t, fencepost.Topic("orders", 1), fencepost.TLS(), fencepost.Brokers(2),
-		fencepost.Listen("127.0.0.1:0"), fencepost.Listen("plaintext://127.0.0.1:0"),
-		fencepost.Fault("disconnect after produce attempt=1 times=all"))
+	b := kafkatest.RunT(t, kafkatest.Topic("orders", 1), kafkatest.TLS(), kafkatest.Brokers(2),
+		kafkatest.Listen("127.0.0.1:0"), kafkatest.Listen("plaintext://127.0.0.1:0"),
+		kafkatest.Fault("disconnect after produce attempt=1 times=all"))
 	produce := func(address string, options ...kgo.Opt) {
 		t.Helper()
 		cl := newClient(t, b, append(options, kgo.SeedBrokers(address))...)
@@ -57,22 +57,22 @@ func TestTLS(t *testing.T) {
 }
 
 func TestTLSOptions(t *testing.T) {
-	withEmpty := fencepost.TLSConfig(&tls.Config{Certificates: []tls.Certificate{{}}})
+	withEmpty := kafkatest.TLSConfig(&tls.Config{Certificates: []tls.Certificate{{}}})
 	for _, tt := range []struct {
 		name    string
-		options []fencepost.Option
+		options []kafkatest.Option
 		want    string
 	}{
-		{"no certificate", []fencepost.Option{fencepost.Listen("ssl://127.0.0.1:0")}, "ssl://127.0.0.1:0 needs a certificate: --tls auto, or the option TLS"},
-		{"another protocol", []fencepost.Option{fencepost.Listen("https://127.0.0.1:0")}, `invalid protocol in "https://127.0.0.1:0": want plaintext, ssl, sasl_plaintext or sasl_ssl`},
-		{"one file", []fencepost.Option{fencepost.TLS("cert.pem")}, "invalid number of TLS files 1: want a certificate and its key, or none"},
-		{"no configuration", []fencepost.Option{fencepost.TLSConfig(nil)}, "invalid TLS configuration: it is nil"},
-		{"an empty certificate", []fencepost.Option{withEmpty}, "the option TLSConfig: Certificates[0] needs a certificate and its key"},
-		{"two certificates", []fencepost.Option{withEmpty, fencepost.TLS()}, "the option TLSConfig has a certificate: remove it, or the option TLS"},
-		{"a missing file", []fencepost.Option{fencepost.TLS("cert.pem", "key.pem")}, "TLS certificate cert.pem with key key.pem: open cert.pem: no such file or directory"},
+		{"no certificate", []kafkatest.Option{kafkatest.Listen("ssl://127.0.0.1:0")}, "ssl://127.0.0.1:0 needs a certificate: --tls auto, or the option TLS"},
+		{"another protocol", []kafkatest.Option{kafkatest.Listen("https://127.0.0.1:0")}, `invalid protocol in "https://127.0.0.1:0": want plaintext, ssl, sasl_plaintext or sasl_ssl`},
+		{"one file", []kafkatest.Option{kafkatest.TLS("cert.pem")}, "invalid number of TLS files 1: want a certificate and its key, or none"},
+		{"no configuration", []kafkatest.Option{kafkatest.TLSConfig(nil)}, "invalid TLS configuration: it is nil"},
+		{"an empty certificate", []kafkatest.Option{withEmpty}, "the option TLSConfig: Certificates[0] needs a certificate and its key"},
+		{"two certificates", []kafkatest.Option{withEmpty, kafkatest.TLS()}, "the option TLSConfig has a certificate: remove it, or the option TLS"},
+		{"a missing file", []kafkatest.Option{kafkatest.TLS("cert.pem", "key.pem")}, "TLS certificate cert.pem with key key.pem: open cert.pem: no such file or directory"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			if b, err := fencepost.Run(tt.options...); err == nil {
+			if b, err := kafkatest.Run(tt.options...); err == nil {
 				b.Close()
 				t.Errorf("no error, want %q", tt.want)
 			} else if err.Error() != tt.want {

@@ -7,13 +7,13 @@ import (
 	"testing"
 	"time"
 
-	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 // wantKeys compares the offsets and keys of the topic orders.
-func wantKeys(t *testing.T, b *fencepost.Broker, want string) {
+func wantKeys(t *testing.T, b *kafkatest.Broker, want string) {
 	t.Helper()
 	records, err := b.Records("orders")
 	var got []string
@@ -33,9 +33,9 @@ func noError(t *testing.T, errs ...error) {
 }
 
 // wantVerdict checks that the final verdict contains some texts.
-func wantVerdict(t *testing.T, b *fencepost.Broker, texts ...string) {
+func wantVerdict(t *testing.T, b *kafkatest.Broker, texts ...string) {
 	t.Helper()
-	v, err := b.Verdict(t.Context(), fencepost.Query{Final: true})
+	v, err := b.Verdict(t.Context(), kafkatest.Query{Final: true})
 	noError(t, err)
 	for _, text := range texts {
 		if !strings.Contains(strings.Join(strings.Fields(v.String()), " "), text) {
@@ -45,8 +45,8 @@ func wantVerdict(t *testing.T, b *fencepost.Broker, texts ...string) {
 }
 
 // runUnchecked starts brokers whose verdict the test checks itself.
-func runUnchecked(t *testing.T, options ...fencepost.Option) *fencepost.Broker {
-	b, err := fencepost.Run(options...)
+func runUnchecked(t *testing.T, options ...kafkatest.Option) *kafkatest.Broker {
+	b, err := kafkatest.Run(options...)
 	noError(t, err)
 	t.Cleanup(func() { b.Close() })
 	return b
@@ -56,8 +56,8 @@ var acks1 = []kgo.Opt{kgo.DisableIdempotentWrite(), kgo.RequiredAcks(kgo.LeaderA
 
 func TestCrashLose(t *testing.T) {
 	const rule = "crash lose after produce nth=2"
-	start := func(t *testing.T) *fencepost.Broker {
-		return runUnchecked(t, fencepost.Brokers(3), fencepost.Topic("orders", 1), fencepost.Fault(rule))
+	start := func(t *testing.T) *kafkatest.Broker {
+		return runUnchecked(t, kafkatest.Brokers(3), kafkatest.Topic("orders", 1), kafkatest.Fault(rule))
 	}
 	t.Run("acks=1", func(t *testing.T) {
 		b := start(t)
@@ -79,20 +79,20 @@ func TestCrashLose(t *testing.T) {
 		b.CheckExactlyOnce(t, "orders")
 	})
 	t.Run("the only broker stands for a cluster", func(t *testing.T) {
-		b := runUnchecked(t, fencepost.Topic("orders", 1), fencepost.Fault("crash lose 10ms after produce nth=2"))
+		b := runUnchecked(t, kafkatest.Topic("orders", 1), kafkatest.Fault("crash lose 10ms after produce nth=2"))
 		produce(t, newClient(t, b, acks1...), 0, 3)
 		wantKeys(t, b, "0:o-0 1:o-2")
 		wantVerdict(t, b, "the leader crashed before a follower had the batch")
 	})
 	t.Run("without a follower", func(t *testing.T) {
-		b := runUnchecked(t, fencepost.Brokers(2), fencepost.Topic("orders", 1), fencepost.Fault("crash lose 10ms after produce"))
+		b := runUnchecked(t, kafkatest.Brokers(2), kafkatest.Topic("orders", 1), kafkatest.Fault("crash lose 10ms after produce"))
 		noError(t, b.StopBroker(2))
 		produce(t, newClient(t, b, acks1...), 0, 2)
 		wantKeys(t, b, "0:o-0 1:o-1")
 		b.CheckExactlyOnce(t, "orders")
 	})
 	t.Run("invalid", func(t *testing.T) {
-		b := fencepost.RunT(t)
+		b := kafkatest.RunT(t)
 		for rule, want := range map[string]string{
 			"crash lose before produce": "crash lose before a request",
 			"crash lose after fetch":    "no effect on fetch", "crash lose after produce offset=3": "never appended",
@@ -106,8 +106,8 @@ func TestCrashLose(t *testing.T) {
 
 func TestUncleanElection(t *testing.T) {
 	// loseLeader leaves only broker 2, which has missed two of four records.
-	loseLeader := func(t *testing.T, configs ...string) (*fencepost.Broker, *kgo.Client) {
-		b := runUnchecked(t, fencepost.Brokers(2), fencepost.Topic("orders", 1, configs...))
+	loseLeader := func(t *testing.T, configs ...string) (*kafkatest.Broker, *kgo.Client) {
+		b := runUnchecked(t, kafkatest.Brokers(2), kafkatest.Topic("orders", 1, configs...))
 		cl := newClient(t, b, acks1...)
 		produce(t, cl, 0, 2)
 		noError(t, b.StopBroker(2))
@@ -141,7 +141,7 @@ func TestUncleanElection(t *testing.T) {
 
 func TestCompact(t *testing.T) {
 	t.Run("keeps the verdict", func(t *testing.T) {
-		b := fencepost.RunT(t, fencepost.Topic("orders", 1, "cleanup.policy=compact"), fencepost.Fault("disconnect after produce nth=2"))
+		b := kafkatest.RunT(t, kafkatest.Topic("orders", 1, "cleanup.policy=compact"), kafkatest.Fault("disconnect after produce nth=2"))
 		cl := newClient(t, b)
 		for i := range 4 {
 			noError(t, cl.ProduceSync(t.Context(), kgo.KeyStringRecord(fmt.Sprint("o-", i%2), fmt.Sprint(i))).FirstErr())
@@ -151,7 +151,7 @@ func TestCompact(t *testing.T) {
 		b.CheckExactlyOnce(t, "orders")
 	})
 	t.Run("hides no duplicate", func(t *testing.T) {
-		b := runUnchecked(t, fencepost.Topic("orders", 1, "cleanup.policy=compact"), fencepost.Identity("key"))
+		b := runUnchecked(t, kafkatest.Topic("orders", 1, "cleanup.policy=compact"), kafkatest.Identity("key"))
 		produce(t, newClient(t, b), 0, 2)
 		produce(t, newClient(t, b), 1, 2)
 		noError(t, b.Compact("orders"))
@@ -159,7 +159,7 @@ func TestCompact(t *testing.T) {
 		wantVerdict(t, b, "is not exactly once", "o-1")
 	})
 	t.Run("invalid", func(t *testing.T) {
-		b := fencepost.RunT(t, fencepost.Topic("orders", 1, "retention.ms=-1"), fencepost.Topic("prices", 1, "cleanup.policy=compact"))
+		b := kafkatest.RunT(t, kafkatest.Topic("orders", 1, "retention.ms=-1"), kafkatest.Topic("prices", 1, "cleanup.policy=compact"))
 		for want, err := range map[string]error{
 			"does not include compact": b.Compact("orders"), "no topic": b.Compact("other"), `"none"`: b.ExpireProducers("none"),
 			"retention.ms is -1": b.ExpireRecords("orders", 0), "does not include delete": b.ExpireRecords("prices", 0), "invalid time": b.ExpireRecords("orders", -1),
@@ -172,7 +172,7 @@ func TestCompact(t *testing.T) {
 }
 
 func TestExpireRecords(t *testing.T) {
-	b := fencepost.RunT(t, fencepost.Topic("orders", 1))
+	b := kafkatest.RunT(t, kafkatest.Topic("orders", 1))
 	cl := newClient(t, b)
 	noError(t, cl.ProduceSync(t.Context(), &kgo.Record{Key: []byte("old"), Timestamp: time.Now().AddDate(0, 0, -8)}).FirstErr())
 	produce(t, cl, 0, 1)
@@ -186,7 +186,7 @@ func TestExpireRecords(t *testing.T) {
 
 // TestExpireProducers forgets a producer between a batch and its retry.
 func TestExpireProducers(t *testing.T) {
-	b := runUnchecked(t, fencepost.Topic("orders", 1), fencepost.Fault("hold, disconnect after produce nth=2 name=held"))
+	b := runUnchecked(t, kafkatest.Topic("orders", 1), kafkatest.Fault("hold, disconnect after produce nth=2 name=held"))
 	cl := newClient(t, b)
 	produce(t, cl, 0, 1)
 	cl.Produce(t.Context(), kgo.KeyStringRecord("o-1", "order"), nil)
@@ -197,10 +197,10 @@ func TestExpireProducers(t *testing.T) {
 
 // TestTransactionNeedsCoordinator crashes the coordinator, and nobody notices.
 func TestTransactionNeedsCoordinator(t *testing.T) {
-	b := runUnchecked(t, fencepost.Brokers(3), fencepost.Topic("orders", 1))
+	b := runUnchecked(t, kafkatest.Brokers(3), kafkatest.Topic("orders", 1))
 	cl := newClient(t, b, kgo.TransactionalID("a"), kgo.RecordRetries(1)) // broker 3 coordinates it
 	transact(t, cl)
-	noError(t, b.CrashBroker(3, fencepost.Crash{Detect: time.Hour}), cl.BeginTransaction())
+	noError(t, b.CrashBroker(3, kafkatest.Crash{Detect: time.Hour}), cl.BeginTransaction())
 	if err := cl.ProduceSync(t.Context(), kgo.StringRecord("order")).FirstErr(); !errors.Is(err, kerr.NotEnoughReplicas) {
 		t.Errorf("got %v, want NOT_ENOUGH_REPLICAS", err)
 	}
@@ -208,7 +208,7 @@ func TestTransactionNeedsCoordinator(t *testing.T) {
 
 // TestUncleanElectionOfTransactions loses the marker of one transaction, and all of a second one.
 func TestUncleanElectionOfTransactions(t *testing.T) {
-	b := runUnchecked(t, fencepost.Brokers(2), fencepost.Topic("orders", 1, "unclean.leader.election.enable=true"))
+	b := runUnchecked(t, kafkatest.Brokers(2), kafkatest.Topic("orders", 1, "unclean.leader.election.enable=true"))
 	cl := newClient(t, b, kgo.TransactionalID("a"))
 	noError(t, cl.BeginTransaction())
 	produce(t, cl, 0, 1)
@@ -220,13 +220,13 @@ func TestUncleanElectionOfTransactions(t *testing.T) {
 
 // TestUncleanElectionBeforeRetry loses a batch without a response. Its retry gets the same offset.
 func TestUncleanElectionBeforeRetry(t *testing.T) {
-	b := runUnchecked(t, fencepost.Brokers(2), fencepost.Topic("orders", 1, "unclean.leader.election.enable=true"),
-		fencepost.ExpectRecords("orders", 2), fencepost.Fault("hold after produce nth=2 name=held"))
+	b := runUnchecked(t, kafkatest.Brokers(2), kafkatest.Topic("orders", 1, "unclean.leader.election.enable=true"),
+		kafkatest.ExpectRecords("orders", 2), kafkatest.Fault("hold after produce nth=2 name=held"))
 	cl := newClient(t, b)
 	produce(t, cl, 0, 1)
 	noError(t, b.StopBroker(2))
 	cl.Produce(t.Context(), kgo.KeyStringRecord("o-1", "order"), nil)
-	noError(t, b.WaitFired(t.Context(), "held", 1), b.CrashBroker(1, fencepost.Crash{}), b.StartBroker(2), cl.Flush(t.Context()))
+	noError(t, b.WaitFired(t.Context(), "held", 1), b.CrashBroker(1, kafkatest.Crash{}), b.StartBroker(2), cl.Flush(t.Context()))
 	wantKeys(t, b, "0:o-0 1:o-1")
 	b.CheckExactlyOnce(t, "orders")
 }

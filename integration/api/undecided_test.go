@@ -11,13 +11,14 @@ import (
 	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/fencepostmq/fencepost/internal/web"
+	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 // writeEqual writes two equal records with a lost acknowledgement, and a record to another topic.
-func writeEqual(t *testing.T, options ...fencepost.Option) *fencepost.Broker {
+func writeEqual(t *testing.T, options ...kafkatest.Option) *kafkatest.Broker {
 	t.Helper()
-	b := fencepost.RunT(t, append(options, fencepost.Topic("orders", 1), fencepost.Topic("audit", 1), fencepost.Fault("disconnect after produce"))...)
+	b := kafkatest.RunT(t, append(options, kafkatest.Topic("orders", 1), kafkatest.Topic("audit", 1), kafkatest.Fault("disconnect after produce"))...)
 	client := newClient(t, b)
 	produce(t, client, 0, 1)
 	produce(t, client, 0, 1)
@@ -30,15 +31,15 @@ func writeEqual(t *testing.T, options ...fencepost.Option) *fencepost.Broker {
 // TestCheckUndecided follows each piece of advice of an undecided check.
 func TestCheckUndecided(t *testing.T) {
 	for name, tt := range map[string]struct {
-		options []fencepost.Option
+		options []kafkatest.Option
 		want    []string // in the errors; nil for none
 	}{
-		"no option": {nil, []string{"orders is UNDECIDED", `fencepost.ExpectRecords("orders", N)`, `fencepost.Identity("orders:key")`, `fencepost.Expect("at-least-once")`}},
-		"two":       {[]fencepost.Option{fencepost.ExpectRecords("orders", 2)}, nil},
-		"one":       {[]fencepost.Option{fencepost.ExpectRecords("orders", 1)}, []string{"orders is not exactly once"}},
-		"identity":  {[]fencepost.Option{fencepost.Identity("orders:key")}, []string{"orders is not exactly once"}},
-		"promise":   {[]fencepost.Option{fencepost.Expect("at-least-once")}, nil},
-		"strict":    {[]fencepost.Option{fencepost.Strict()}, []string{"orders fails the strict check"}},
+		"no option": {nil, []string{"orders is UNDECIDED", `kafkatest.ExpectRecords("orders", N)`, `kafkatest.Identity("orders:key")`, `kafkatest.Expect("at-least-once")`}},
+		"two":       {[]kafkatest.Option{kafkatest.ExpectRecords("orders", 2)}, nil},
+		"one":       {[]kafkatest.Option{kafkatest.ExpectRecords("orders", 1)}, []string{"orders is not exactly once"}},
+		"identity":  {[]kafkatest.Option{kafkatest.Identity("orders:key")}, []string{"orders is not exactly once"}},
+		"promise":   {[]kafkatest.Option{kafkatest.Expect("at-least-once")}, nil},
+		"strict":    {[]kafkatest.Option{kafkatest.Strict()}, []string{"orders fails the strict check"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -63,7 +64,7 @@ func TestCheckWhileClientWaits(t *testing.T) {
 	for want, hasGivenUp := range map[string]bool{"UNDECIDED": false, "unconfirmed": true} {
 		t.Run(want, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				b := fencepost.RunT(t, fencepost.InMemory(), fencepost.Topic("orders", 1), fencepost.Fault(rule))
+				b := kafkatest.RunT(t, kafkatest.InMemory(), kafkatest.Topic("orders", 1), kafkatest.Fault(rule))
 				client := newClient(t, b, kgo.Dialer(b.Dial), kgo.ProduceRequestTimeout(time.Minute))
 				client.Produce(t.Context(), kgo.StringRecord("order"), nil)
 				if err := b.WaitFired(t.Context(), rule, 1); err != nil {
@@ -135,11 +136,11 @@ func TestRunTWithoutCheck(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			var test cleanupT
-			options := []fencepost.Option{fencepost.Brokers(2), fencepost.Topic("orders", 1), fencepost.Fault(tt.rule)}
+			options := []kafkatest.Option{kafkatest.Brokers(2), kafkatest.Topic("orders", 1), kafkatest.Fault(tt.rule)}
 			if tt.expect != "" {
-				options = append(options, fencepost.Expect(tt.expect))
+				options = append(options, kafkatest.Expect(tt.expect))
 			}
-			b := fencepost.RunT(&test, options...)
+			b := kafkatest.RunT(&test, options...)
 			newClient(t, b, tt.client...).ProduceSync(t.Context(), kgo.KeyStringRecord("o-0", "order"))
 			if tt.asks {
 				meanDamage(t, b)
@@ -153,7 +154,7 @@ func TestRunTWithoutCheck(t *testing.T) {
 }
 
 // meanDamage asks for the verdict, so that RunT leaves the records of the broker to the test.
-func meanDamage(t *testing.T, b *fencepost.Broker) *fencepost.Broker {
+func meanDamage(t *testing.T, b *kafkatest.Broker) *kafkatest.Broker {
 	t.Helper()
 	if _, err := b.Verdict(t.Context()); err != nil {
 		t.Fatal(err)

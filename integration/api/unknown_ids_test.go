@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
+	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"go.uber.org/zap"
@@ -15,7 +15,7 @@ import (
 // An idClient sends requests with ids of its own choice, as a client from before a restart does.
 type idClient struct {
 	t      *testing.T
-	broker *fencepost.Broker
+	broker *kafkatest.Broker
 	client *kgo.Client
 	orders [16]byte // the id of that topic at the start
 }
@@ -59,7 +59,7 @@ func TestUnknownIDs(t *testing.T) {
 	const unknownProducer = `client "old" uses the unknown producer id 1000, probably from before a restart of the broker: `
 	const unknownTopic = ` uses an unknown topic id, probably from before a restart of the broker: restart the client`
 	for name, c := range map[string]struct {
-		option fencepost.Option
+		option kafkatest.Option
 		act    func(*idClient)
 		line   string // the beginning of the only one, or "" for none
 		nextID int64
@@ -71,11 +71,11 @@ func TestUnknownIDs(t *testing.T) {
 			line: unknownProducer + "restart the client, or start the broker with --unknown-producer accept", nextID: 1001,
 		},
 		"accepted producer id": {
-			option: fencepost.UnknownProducer("accept"), act: func(c *idClient) { c.produce(c.orders, 1000, "a") },
+			option: kafkatest.UnknownProducer("accept"), act: func(c *idClient) { c.produce(c.orders, 1000, "a") },
 			line: unknownProducer + "--unknown-producer accept lets it go on", nextID: 1001,
 		},
 		"producer id in a request that a rule stops": {
-			option: fencepost.Fault("error NOT_ENOUGH_REPLICAS before produce"), act: func(c *idClient) { c.produce(c.orders, 1000, "a") },
+			option: kafkatest.Fault("error NOT_ENOUGH_REPLICAS before produce"), act: func(c *idClient) { c.produce(c.orders, 1000, "a") },
 			line: unknownProducer, nextID: 1001,
 		},
 		"producer id in a transaction": {
@@ -127,11 +127,11 @@ func TestUnknownIDs(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			core, log := observer.New(zap.InfoLevel)
-			options := []fencepost.Option{fencepost.Topic("orders", 1), fencepost.Log(zap.New(core))}
+			options := []kafkatest.Option{kafkatest.Topic("orders", 1), kafkatest.Log(zap.New(core))}
 			if c.option != nil {
 				options = append(options, c.option)
 			}
-			b := fencepost.RunT(t, options...)
+			b := kafkatest.RunT(t, options...)
 			client := &idClient{t: t, broker: b, client: newClient(t, b, kgo.ClientID("old"))}
 			client.orders = client.request(kmsg.NewPtrMetadataRequest()).(*kmsg.MetadataResponse).Topics[0].TopicID
 			log.TakeAll()

@@ -6,12 +6,12 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 func TestUnservedInReport(t *testing.T) {
-	b := fencepost.RunT(t)
+	b := kafkatest.RunT(t)
 	conn, err := net.Dial("tcp", b.Addr())
 	if err != nil {
 		t.Fatal(err)

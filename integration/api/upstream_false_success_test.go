@@ -6,9 +6,10 @@ import (
 	"net"
 	"testing"
 
-	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/gateway/upstream"
+	"github.com/fencepostmq/fencepost/internal/server"
 	"github.com/fencepostmq/fencepost/internal/verdict"
+	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/kversion"
@@ -19,8 +20,8 @@ func TestUpstreamSuccessWithoutOffset(t *testing.T) {
 	for name, stored := range map[string]bool{"the batch is stored": true, "the batch is not stored": false} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			cluster := fencepost.RunT(t, fencepost.Topic("orders", 1))
-			gateway := fencepost.RunT(t, upstreamWith(&upstream.Config{
+			cluster := kafkatest.RunT(t, kafkatest.Topic("orders", 1))
+			gateway := kafkatest.RunT(t, upstreamWith(&upstream.Config{
 				Seeds: []string{cluster.Addr()},
 				Dialer: func(_ context.Context, network, address string) (net.Conn, error) {
 					broker, err := net.Dial(network, address)
@@ -34,12 +35,12 @@ func TestUpstreamSuccessWithoutOffset(t *testing.T) {
 			client := newClient(t, gateway, kgo.DisableIdempotentWrite(), kgo.MaxVersions(versions))
 			produce(t, client, 0, 1)
 			client.Close()
-			gateway.Finish(t.Context())
-			v, err := gateway.Verdict(t.Context(), fencepost.Query{Final: true})
+			server.Of(gateway).Finish(t.Context())
+			v, err := gateway.Verdict(t.Context(), kafkatest.Query{Final: true})
 			if err != nil {
 				t.Fatal(err)
 			}
-			if len(v.Topics) != 1 || (v.Topics[0].State == fencepost.ExactlyOnce) != stored || !stored && v.Topics[0].Totals[verdict.FalselyAcknowledged] != 1 {
+			if len(v.Topics) != 1 || (v.Topics[0].State == kafkatest.ExactlyOnce) != stored || !stored && v.Topics[0].Totals[verdict.FalselyAcknowledged] != 1 {
 				t.Errorf("got %s", v)
 			}
 			if e := gateway.Events()[0]; stored && e.Result.BaseOffset != 0 {

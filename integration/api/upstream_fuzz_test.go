@@ -11,10 +11,10 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/gateway/upstream"
 	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
 	"github.com/fencepostmq/fencepost/internal/wire"
+	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -43,7 +43,7 @@ func FuzzUpstream(f *testing.F) {
 	f.Add(kmsg.NewRequestFormatter().AppendRequest(nil, kmsg.NewPtrMetadataRequest(), 1), manyBrokers)
 	f.Fuzz(func(t *testing.T, request, response []byte) {
 		synctest.Test(t, func(t *testing.T) {
-			cluster := fencepost.RunT(t, fencepost.InMemory(), fencepost.Topic("orders", 3))
+			cluster := kafkatest.RunT(t, kafkatest.InMemory(), kafkatest.Topic("orders", 3))
 			dial := cluster.Dial
 			send := runFuzzed(t, upstreamWith(&upstream.Config{
 				Seeds: []string{cluster.Addr()},
@@ -78,7 +78,7 @@ func TestUpstreamWithoutBrokers(t *testing.T) {
 			return versions.AppendTo(nil)
 		}
 		var responses atomic.Int64
-		_, err := fencepost.Run(fencepost.InMemory(), upstreamWith(&upstream.Config{
+		_, err := kafkatest.Run(kafkatest.InMemory(), upstreamWith(&upstream.Config{
 			Seeds: []string{"kafka:9092"},
 			Dialer: func(context.Context, string, string) (net.Conn, error) {
 				client, server := net.Pipe()

@@ -12,6 +12,7 @@ import (
 
 	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
+	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/kversion"
@@ -26,9 +27,9 @@ func TestUpstreamRequestsInFlight(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer l.Close()
-	cluster := fencepost.RunT(t, fencepost.Topic("orders", 1), fencepost.Listen("127.0.0.1:0="+l.Addr().String()))
+	cluster := kafkatest.RunT(t, kafkatest.Topic("orders", 1), kafkatest.Listen("127.0.0.1:0="+l.Addr().String()))
 	go collectProduce(l, cluster.Addr(), requests)
-	gateway := fencepost.RunT(t, fencepost.Upstream(l.Addr().String()))
+	gateway := kafkatest.RunT(t, fencepost.Upstream(l.Addr().String()))
 	versions := kversion.Stable()
 	versions.SetMaxKeyVersion(int16(kmsg.Produce), 12) // with the names of topics
 	client := newClient(t, gateway, kgo.MaxVersions(versions))
@@ -104,8 +105,8 @@ func collectProduce(l net.Listener, broker string, several int32) {
 
 // A client names its partitions only in the first request of a fetch session, but a rule that is added later matches them.
 func TestUpstreamFetchSession(t *testing.T) {
-	cluster := fencepost.RunT(t, fencepost.Topic("orders", 1))
-	gateway := fencepost.RunT(t, fencepost.Upstream(cluster.Addr()))
+	cluster := kafkatest.RunT(t, kafkatest.Topic("orders", 1))
+	gateway := kafkatest.RunT(t, fencepost.Upstream(cluster.Addr()))
 	client := newClient(t, gateway, kgo.MaxVersions(kversion.V2_8_0())) // with the names of topics
 	req := kmsg.NewPtrFetchRequest()
 	req.MaxWaitMillis, req.SessionEpoch = 1, 0

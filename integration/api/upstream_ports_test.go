@@ -10,10 +10,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/gateway/upstream"
+	"github.com/fencepostmq/fencepost/internal/server"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 	"github.com/fencepostmq/fencepost/internal/wire"
+	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"go.uber.org/zap"
 	"go.uber.org/zap/zapcore"
@@ -22,7 +23,7 @@ import (
 
 // The ids of some clusters are further apart than there are ports.
 func TestUpstreamPorts(t *testing.T) {
-	gateway := fencepost.RunT(t, clusterOf(7, 9, 100_007, 2_000_000_000))
+	gateway := kafkatest.RunT(t, clusterOf(7, 9, 100_007, 2_000_000_000))
 	addrs := gateway.Addrs()
 	if len(addrs) != 4 {
 		t.Fatalf("the gateway has the ports %q, want 4", addrs)
@@ -62,7 +63,7 @@ func TestUpstreamPortTaken(t *testing.T) {
 		}
 		return nil
 	}))
-	gateway, other := gatewayBefore(t, clusterOf(7, 9), fencepost.Log(log))
+	gateway, other := gatewayBefore(t, clusterOf(7, 9), kafkatest.Log(log))
 	next := other.Addr()
 	client := newClient(t, gateway)
 	if _, err := client.SeedBrokers()[0].Request(t.Context(), &kmsg.FindCoordinatorRequest{CoordinatorKeys: []string{"billing"}}); err != nil {
@@ -73,7 +74,7 @@ func TestUpstreamPortTaken(t *testing.T) {
 	if n := logged.FilterLevelExact(zap.ErrorLevel).Len(); n != 1 {
 		t.Errorf("got %d errors in the log, want 1", n)
 	}
-	gateway.Finish(t.Context())
+	server.Of(gateway).Finish(t.Context())
 	if err := other.SetDeadline(time.Now().Add(50 * time.Millisecond)); err != nil {
 		t.Fatal(err)
 	}
@@ -87,7 +88,7 @@ func TestUpstreamPortTaken(t *testing.T) {
 
 // gatewayBefore starts a gateway, and listens on the port after its first one. Both ports are below the ephemeral range,
 // because any connection on the machine can take an ephemeral port.
-func gatewayBefore(t *testing.T, options ...fencepost.Option) (*fencepost.Broker, *net.TCPListener) {
+func gatewayBefore(t *testing.T, options ...kafkatest.Option) (*kafkatest.Broker, *net.TCPListener) {
 	t.Helper()
 	for port := 10_000; port < 15_000; port += 10 {
 		other, err := net.ListenTCP("tcp", &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: port + 1})
@@ -95,8 +96,8 @@ func gatewayBefore(t *testing.T, options ...fencepost.Option) (*fencepost.Broker
 			continue
 		}
 		t.Cleanup(func() { other.Close() })
-		gateway, err := fencepost.Run(append(options, fencepost.Listen(fmt.Sprintf("127.0.0.1:%d", port)))...)
-		if _, taken := errors.AsType[*fencepost.ListenError](err); taken {
+		gateway, err := kafkatest.Run(append(options, kafkatest.Listen(fmt.Sprintf("127.0.0.1:%d", port)))...)
+		if _, taken := errors.AsType[*kafkatest.ListenError](err); taken {
 			continue
 		} else if err != nil {
 			t.Fatal(err)
@@ -109,7 +110,7 @@ func gatewayBefore(t *testing.T, options ...fencepost.Option) (*fencepost.Broker
 }
 
 // clusterOf returns the option for a cluster with these brokers. The coordinator of all groups is the broker after the first one.
-func clusterOf(ids ...int32) fencepost.Option {
+func clusterOf(ids ...int32) kafkatest.Option {
 	return upstreamWith(&upstream.Config{Seeds: []string{"kafka:9092"}, Dialer: func(context.Context, string, string) (net.Conn, error) {
 		client, server := net.Pipe()
 		go listBrokers(server, ids...)

@@ -13,6 +13,7 @@ import (
 	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/protect"
 	"github.com/fencepostmq/fencepost/internal/server"
+	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -20,13 +21,13 @@ import (
 
 // twoGateways returns two ways to one cluster, with the same names: a second Fencepost, or Apache Kafka under integration/kafka/start-kafka.
 // The first one stands for the cluster's other clients. start opens the second one.
-func twoGateways(t *testing.T) (others site, start func(...fencepost.Option) site) {
-	upstream := fencepost.Upstream(fencepost.RunT(t, fencepost.Brokers(3)).Bootstrap())
+func twoGateways(t *testing.T) (others site, start func(...kafkatest.Option) site) {
+	upstream := fencepost.Upstream(kafkatest.RunT(t, kafkatest.Brokers(3)).Bootstrap())
 	if dir := os.Getenv("FENCEPOST_GATEWAY"); filepath.IsAbs(dir) {
 		upstream = fencepost.Upstream("", filepath.Join(dir, "plaintext.properties"))
 	}
 	others = newSite(t, runUnchecked(t, upstream))
-	return others, func(options ...fencepost.Option) site {
+	return others, func(options ...kafkatest.Option) site {
 		return site{runUnchecked(t, append(options, upstream)...), t, others.ctx, others.name}
 	}
 }
@@ -67,7 +68,7 @@ func TestUpstreamProtected(t *testing.T) {
 	deleted, err := (&kmsg.DeleteTopicsRequest{Topics: []kmsg.DeleteTopicsRequestTopic{{TopicID: described.Topics[0].TopicID}}}).RequestWith(s.ctx, reader)
 	s.must(err)
 	want("a deletion by id", kerr.ErrorForCode(deleted.Topics[0].ErrorCode), kerr.TopicAuthorizationFailed)
-	_, err = server.Of(s.Broker).Write(s.ctx, s.name, []fencepost.Record{{}})
+	_, err = server.Of(s.Broker).Write(s.ctx, s.name, []kafkatest.Record{{}})
 	if _, ok := errors.AsType[*protect.Rejection](err); !ok {
 		t.Errorf("Fencepost's own write: got %v, want a rejection", err)
 	}

@@ -11,7 +11,9 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/internal/server"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
+	"github.com/fencepostmq/fencepost/kafkatest"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 )
@@ -36,8 +38,8 @@ func TestUpstreamLargeLog(t *testing.T) {
 			}
 			t.Parallel()
 			var read atomic.Int64
-			cluster := fencepost.RunT(t, fencepost.Topic("orders", 1))
-			gateway := fencepost.RunT(t, stallingUpstream(cluster, &read, tt.stallAt))
+			cluster := kafkatest.RunT(t, kafkatest.Topic("orders", 1))
+			gateway := kafkatest.RunT(t, stallingUpstream(cluster, &read, tt.stallAt))
 			written := cluster
 			if tt.byGateway {
 				written = gateway
@@ -56,7 +58,7 @@ func TestUpstreamLargeLog(t *testing.T) {
 			client := newClient(t, gateway)
 			produce(t, client, 0, lost)
 			client.Close()
-			gateway.Finish(t.Context())
+			server.Of(gateway).Finish(t.Context())
 			if n := read.Load(); n > tt.limit {
 				t.Errorf("the gateway has read %d bytes after %d lost responses, want at most %d", n, lost, tt.limit)
 			}
@@ -68,8 +70,8 @@ func TestUpstreamLargeLog(t *testing.T) {
 // TestUpstreamLateRetry loses the responses to a batch and to its retry. Meanwhile another producer writes, so the batch is stored before
 // offsets that the gateway knew when it sent the retry.
 func TestUpstreamLateRetry(t *testing.T) {
-	cluster := fencepost.RunT(t, fencepost.Topic("orders", 1), fencepost.Fault("disconnect after produce client=late times=2"))
-	gateway := fencepost.RunT(t, fencepost.Upstream(cluster.Addr()), fencepost.Fault("hold before produce client=late attempt=2 name=retry"))
+	cluster := kafkatest.RunT(t, kafkatest.Topic("orders", 1), kafkatest.Fault("disconnect after produce client=late times=2"))
+	gateway := kafkatest.RunT(t, fencepost.Upstream(cluster.Addr()), kafkatest.Fault("hold before produce client=late attempt=2 name=retry"))
 	late := newClient(t, gateway, kgo.ClientID("late"))
 	late.Produce(t.Context(), kgo.StringRecord("late"), nil)
 	if err := gateway.WaitFired(t.Context(), "retry", 1); err != nil {
@@ -94,8 +96,8 @@ func TestUpstreamLateRetry(t *testing.T) {
 // count twice.
 func TestUpstreamLateResult(t *testing.T) {
 	const records = 50
-	cluster := fencepost.RunT(t, fencepost.Topic("orders", 1), fencepost.Fault("disconnect before produce"), fencepost.Fault("hold before fetch name=search"))
-	gateway := fencepost.RunT(t, fencepost.Upstream(cluster.Addr()))
+	cluster := kafkatest.RunT(t, kafkatest.Topic("orders", 1), kafkatest.Fault("disconnect before produce"), kafkatest.Fault("hold before fetch name=search"))
+	gateway := kafkatest.RunT(t, fencepost.Upstream(cluster.Addr()))
 	client := newClient(t, gateway)
 	produce(t, client, 0, records)
 	if err := cluster.WaitFired(t.Context(), "search", 1); err != nil {
@@ -105,8 +107,8 @@ func TestUpstreamLateResult(t *testing.T) {
 		t.Fatal(err)
 	}
 	client.Close()
-	gateway.Finish(t.Context())
-	v, err := gateway.Verdict(t.Context(), fencepost.Query{Final: true})
+	server.Of(gateway).Finish(t.Context())
+	v, err := gateway.Verdict(t.Context(), kafkatest.Query{Final: true})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -118,11 +120,11 @@ func TestUpstreamLateResult(t *testing.T) {
 // TestUpstreamFinishAndClose checks that Close does not read the log again after Finish.
 func TestUpstreamFinishAndClose(t *testing.T) {
 	var read atomic.Int64
-	gateway := fencepost.RunT(t, countingUpstream(fencepost.RunT(t, fencepost.Topic("orders", 1)), &read))
+	gateway := kafkatest.RunT(t, countingUpstream(kafkatest.RunT(t, kafkatest.Topic("orders", 1)), &read))
 	client := newClient(t, gateway)
 	produce(t, client, 0, 1)
 	client.Close()
-	gateway.Finish(t.Context())
+	server.Of(gateway).Finish(t.Context())
 	read.Store(0)
 	gateway.Close()
 	if n := read.Load(); n > 0 {
@@ -131,12 +133,12 @@ func TestUpstreamFinishAndClose(t *testing.T) {
 }
 
 // countingUpstream returns the option Upstream, and counts the bytes that are read from the cluster.
-func countingUpstream(cluster *fencepost.Broker, read *atomic.Int64) fencepost.Option {
+func countingUpstream(cluster *kafkatest.Broker, read *atomic.Int64) kafkatest.Option {
 	return stallingUpstream(cluster, read, 0)
 }
 
 // stallingUpstream is countingUpstream with one connection that stalls, when so many bytes have been read in all.
-func stallingUpstream(cluster *fencepost.Broker, read *atomic.Int64, stallAt int64) fencepost.Option {
+func stallingUpstream(cluster *kafkatest.Broker, read *atomic.Int64, stallAt int64) kafkatest.Option {
 	return upstreamWithDialer(cluster, func(ctx context.Context, network, address string) (net.Conn, error) {
 		c, err := new(net.Dialer).DialContext(ctx, network, address)
 		return countingConn{c, read, stallAt}, err

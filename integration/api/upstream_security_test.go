@@ -12,6 +12,7 @@ import (
 
 	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/gateway/upstream"
+	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -26,17 +27,17 @@ import (
 )
 
 // runSecure starts a gateway with TLS in front of a cluster with TLS and SASL.
-func runSecure(t *testing.T, options ...fencepost.Option) *fencepost.Broker {
+func runSecure(t *testing.T, options ...kafkatest.Option) *kafkatest.Broker {
 	t.Helper()
-	cluster := fencepost.RunT(t, fencepost.Brokers(2), fencepost.Topic("orders", 2), fencepost.TLS(),
-		fencepost.SASL("fencepost", "own secret"), fencepost.SASL("app", "secret"), fencepost.SASL("token", ""))
+	cluster := kafkatest.RunT(t, kafkatest.Brokers(2), kafkatest.Topic("orders", 2), kafkatest.TLS(),
+		kafkatest.SASL("fencepost", "own secret"), kafkatest.SASL("app", "secret"), kafkatest.SASL("token", ""))
 	file := filepath.Join(t.TempDir(), "client.properties")
 	properties := "security.protocol=SASL_SSL\nssl.ca.location=" + cluster.CAFile() + "\n" +
 		"sasl.mechanism=SCRAM-SHA-512\nsasl.username=fencepost\nsasl.password=own secret\n"
 	if err := os.WriteFile(file, []byte(properties), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	return fencepost.RunT(t, append(options, fencepost.TLS(), fencepost.Upstream(cluster.Addr(), file))...)
+	return kafkatest.RunT(t, append(options, kafkatest.TLS(), fencepost.Upstream(cluster.Addr(), file))...)
 }
 
 func TestUpstreamSASL(t *testing.T) {
@@ -48,7 +49,7 @@ func TestUpstreamSASL(t *testing.T) {
 		oauth.Auth{Token: unsecuredToken}.AsMechanism(),
 	} {
 		t.Run(m.Name(), func(t *testing.T) {
-			gateway := runSecure(t, fencepost.Fault(loseEveryAck))
+			gateway := runSecure(t, kafkatest.Fault(loseEveryAck))
 			produce(t, newClient(t, gateway, kgo.DialTLSConfig(gateway.TLSConfig()), kgo.SASL(m)), 0, 5)
 			gateway.CheckExactlyOnce(t, "orders")
 		})
@@ -73,7 +74,7 @@ func TestUpstreamSASL(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			core, logs := observer.New(zapcore.InfoLevel)
-			gateway := runSecure(t, fencepost.Log(zap.New(core)))
+			gateway := runSecure(t, kafkatest.Log(zap.New(core)))
 			client := newClient(t, gateway, kgo.DialTLSConfig(gateway.TLSConfig()), kgo.MaxVersions(oldVersions))
 			if _, err := client.SeedBrokers()[0].Request(t.Context(), c.request); err == nil {
 				t.Error("the client got a response")
@@ -101,9 +102,9 @@ func TestUpstreamSASL(t *testing.T) {
 
 // TestUpstreamSASLLifetime lets a client authenticate again at a cluster behind a gateway.
 func TestUpstreamSASLLifetime(t *testing.T) {
-	inSession(t, func(t *testing.T, cluster *fencepost.Broker) {
+	inSession(t, func(t *testing.T, cluster *kafkatest.Broker) {
 		login := plain.Auth{User: "app", Pass: "secret"}.AsMechanism()
-		gateway, err := fencepost.Run(fencepost.InMemory(),
+		gateway, err := kafkatest.Run(kafkatest.InMemory(),
 			upstreamWith(&upstream.Config{Seeds: []string{cluster.Addr()}, SASL: login, Dialer: cluster.Dial}))
 		if err != nil {
 			t.Fatal(err)
@@ -122,8 +123,8 @@ func TestUpstreamSASLLifetime(t *testing.T) {
 }
 
 func TestUpstreamOptions(t *testing.T) {
-	cluster := fencepost.RunT(t)
-	_, err := fencepost.Run(fencepost.Upstream(cluster.Addr()), fencepost.SASL("app", "secret"))
+	cluster := kafkatest.RunT(t)
+	_, err := kafkatest.Run(fencepost.Upstream(cluster.Addr()), kafkatest.SASL("app", "secret"))
 	if err == nil || !strings.Contains(err.Error(), "users of the real cluster") {
 		t.Errorf("error %v with users of fencepost's own, want one", err)
 	}

@@ -11,25 +11,28 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/internal/cell/launch"
 	"github.com/fencepostmq/fencepost/internal/gateway/upstream"
+	"github.com/fencepostmq/fencepost/internal/server"
 	"github.com/fencepostmq/fencepost/internal/verdict"
+	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // upstreamWithDialer is the option Upstream for tests that watch or disturb the connections to the cluster.
-func upstreamWithDialer(cluster *fencepost.Broker, dial func(ctx context.Context, network, address string) (net.Conn, error)) fencepost.Option {
+func upstreamWithDialer(cluster *kafkatest.Broker, dial func(ctx context.Context, network, address string) (net.Conn, error)) kafkatest.Option {
 	return upstreamWith(&upstream.Config{Seeds: []string{cluster.Addr()}, Dialer: dial})
 }
 
 // A second broker stands for the real cluster.
 func TestUpstream(t *testing.T) {
-	run := func(t *testing.T, options ...fencepost.Option) (cluster, gateway *fencepost.Broker) {
-		cluster = fencepost.RunT(t, fencepost.Brokers(3), fencepost.Topic("orders", 3))
-		return cluster, fencepost.RunT(t, append(options, fencepost.Upstream(cluster.Bootstrap()))...)
+	run := func(t *testing.T, options ...kafkatest.Option) (cluster, gateway *kafkatest.Broker) {
+		cluster = kafkatest.RunT(t, kafkatest.Brokers(3), kafkatest.Topic("orders", 3))
+		return cluster, kafkatest.RunT(t, append(options, fencepost.Upstream(cluster.Bootstrap()))...)
 	}
 	t.Run("an idempotent producer", func(t *testing.T) {
-		cluster, gateway := run(t, fencepost.Fault(loseEveryAck))
+		cluster, gateway := run(t, kafkatest.Fault(loseEveryAck))
 		produce(t, newClient(t, gateway), 0, 20)
 		gateway.CheckExactlyOnce(t, "orders")
 		if stored, err := cluster.Records("orders"); len(stored) != 20 {
@@ -40,9 +43,9 @@ func TestUpstream(t *testing.T) {
 		}
 	})
 	t.Run("a producer without idempotence", func(t *testing.T) {
-		_, gateway := run(t, fencepost.Fault(loseEveryAck))
+		_, gateway := run(t, kafkatest.Fault(loseEveryAck))
 		produce(t, newClient(t, gateway, kgo.DisableIdempotentWrite(), kgo.RequiredAcks(kgo.LeaderAck())), 0, 3)
-		v, err := gateway.Verdict(t.Context(), fencepost.Query{Final: true})
+		v, err := gateway.Verdict(t.Context(), kafkatest.Query{Final: true})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -51,13 +54,13 @@ func TestUpstream(t *testing.T) {
 		}
 	})
 	t.Run("the topic has records of earlier runs", func(t *testing.T) {
-		cluster, gateway := run(t, fencepost.Identity("key"))
+		cluster, gateway := run(t, kafkatest.Identity("key"))
 		produce(t, newClient(t, cluster), 0, 3)
 		produce(t, newClient(t, gateway), 0, 3)
 		gateway.CheckExactlyOnce(t, "orders")
 	})
 	t.Run("two runs on one topic", func(t *testing.T) {
-		_, gateway := run(t, fencepost.Identity("key"), fencepost.ExpectRecords("orders", 3))
+		_, gateway := run(t, kafkatest.Identity("key"), kafkatest.ExpectRecords("orders", 3))
 		for range 2 {
 			gateway.Reset()
 			produce(t, newClient(t, gateway), 0, 3)
@@ -65,10 +68,10 @@ func TestUpstream(t *testing.T) {
 		}
 	})
 	t.Run("the workload of a cluster that has just started", func(t *testing.T) {
-		cluster := fencepost.RunT(t, fencepost.Topic("orders", 1), fencepost.Fault("error COORDINATOR_LOAD_IN_PROGRESS before init_producer_id"))
-		gateway := fencepost.RunT(t, fencepost.CountWorkload(), fencepost.Upstream(cluster.Addr()))
+		cluster := kafkatest.RunT(t, kafkatest.Topic("orders", 1), kafkatest.Fault("error COORDINATOR_LOAD_IN_PROGRESS before init_producer_id"))
+		gateway := kafkatest.RunT(t, launch.CountWorkload, fencepost.Upstream(cluster.Addr()))
 		produce(t, newClient(t, gateway), 0, 3)
-		if w := gateway.Workload(); w.Inits != 1 || w.HandledInits != 1 || w.Produces != 3 {
+		if w := launch.Workload(gateway); w.Inits != 1 || w.HandledInits != 1 || w.Produces != 3 {
 			t.Errorf("got %+v, want 1 InitProducerId request and 3 Produce requests", w)
 		}
 		gateway.ClearFaults() // the rules of CountWorkload never fire
@@ -112,8 +115,8 @@ func TestUpstreamWithoutResponse(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
-			cluster := meanDamage(t, fencepost.RunT(t, fencepost.Topic("orders", 1), fencepost.Fault(tt.fault)))
-			gateway := fencepost.RunT(t, fencepost.Upstream(cluster.Addr()))
+			cluster := meanDamage(t, kafkatest.RunT(t, kafkatest.Topic("orders", 1), kafkatest.Fault(tt.fault)))
+			gateway := kafkatest.RunT(t, fencepost.Upstream(cluster.Addr()))
 			client := newClient(t, gateway, tt.client...)
 			record := kgo.KeyStringRecord("o-0", "order 0")
 			if tt.time != 0 {
@@ -121,8 +124,8 @@ func TestUpstreamWithoutResponse(t *testing.T) {
 			}
 			client.ProduceSync(t.Context(), record)
 			client.Close()
-			gateway.Finish(t.Context())
-			v, err := gateway.Verdict(t.Context(), fencepost.Query{Final: true})
+			server.Of(gateway).Finish(t.Context())
+			v, err := gateway.Verdict(t.Context(), kafkatest.Query{Final: true})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -132,18 +135,18 @@ func TestUpstreamWithoutResponse(t *testing.T) {
 		})
 	}
 	t.Run("the log cannot be read", func(t *testing.T) {
-		cluster := meanDamage(t, fencepost.RunT(t, fencepost.Topic("orders", 1), fencepost.Fault("disconnect after produce"),
-			fencepost.Fault("error TOPIC_AUTHORIZATION_FAILED before fetch times=all")))
-		gateway := fencepost.RunT(t, fencepost.Upstream(cluster.Addr()))
+		cluster := meanDamage(t, kafkatest.RunT(t, kafkatest.Topic("orders", 1), kafkatest.Fault("disconnect after produce"),
+			kafkatest.Fault("error TOPIC_AUTHORIZATION_FAILED before fetch times=all")))
+		gateway := kafkatest.RunT(t, fencepost.Upstream(cluster.Addr()))
 		client := newClient(t, gateway, nonidempotent...)
 		produce(t, client, 0, 1)
 		client.Close()
-		gateway.Finish(t.Context())
-		v, err := gateway.Verdict(t.Context(), fencepost.Query{Final: true})
+		server.Of(gateway).Finish(t.Context())
+		v, err := gateway.Verdict(t.Context(), kafkatest.Query{Final: true})
 		if err != nil {
 			t.Fatal(err)
 		}
-		if len(v.Topics) != 1 || v.Topics[0].State != fencepost.Pending || v.Topics[0].Counts.Unknown != 1 {
+		if len(v.Topics) != 1 || v.Topics[0].State != kafkatest.Pending || v.Topics[0].Counts.Unknown != 1 {
 			t.Errorf("got %s, want a pending topic with one unknown batch", v)
 		}
 	})
@@ -151,11 +154,11 @@ func TestUpstreamWithoutResponse(t *testing.T) {
 
 func TestUpstreamBrokers(t *testing.T) {
 	t.Run("one joins later", func(t *testing.T) {
-		cluster := fencepost.RunT(t, fencepost.Brokers(3), fencepost.Topic("orders", 3))
+		cluster := kafkatest.RunT(t, kafkatest.Brokers(3), kafkatest.Topic("orders", 3))
 		if err := cluster.StopBroker(3); err != nil {
 			t.Fatal(err)
 		}
-		gateway := fencepost.RunT(t, fencepost.Upstream(cluster.Bootstrap()))
+		gateway := kafkatest.RunT(t, fencepost.Upstream(cluster.Bootstrap()))
 		if got := len(gateway.Addrs()); got != 2 {
 			t.Fatalf("the gateway has %d ports, want 2", got)
 		}
@@ -169,15 +172,15 @@ func TestUpstreamBrokers(t *testing.T) {
 		gateway.CheckExactlyOnce(t, "orders")
 	})
 	t.Run("one goes down and comes back", func(t *testing.T) {
-		cluster := fencepost.RunT(t, fencepost.Topic("orders", 1), fencepost.Fault("crash 500ms after produce nth=2"))
-		gateway := fencepost.RunT(t, fencepost.Upstream(cluster.Addr()))
+		cluster := kafkatest.RunT(t, kafkatest.Topic("orders", 1), kafkatest.Fault("crash 500ms after produce nth=2"))
+		gateway := kafkatest.RunT(t, fencepost.Upstream(cluster.Addr()))
 		produce(t, newClient(t, gateway), 0, 4)
 		gateway.CheckExactlyOnce(t, "orders")
 	})
 	t.Run("one cannot be reached for a moment", func(t *testing.T) {
-		cluster := fencepost.RunT(t, fencepost.Topic("orders", 1))
+		cluster := kafkatest.RunT(t, kafkatest.Topic("orders", 1))
 		var fails atomic.Bool
-		gateway := fencepost.RunT(t, upstreamWithDialer(cluster, func(ctx context.Context, network, address string) (net.Conn, error) {
+		gateway := kafkatest.RunT(t, upstreamWithDialer(cluster, func(ctx context.Context, network, address string) (net.Conn, error) {
 			if fails.CompareAndSwap(true, false) {
 				return nil, errors.New("no such host")
 			}
@@ -212,17 +215,17 @@ func TestUpstreamBrokers(t *testing.T) {
 		produce(t, newClient(t, gateway), 0, 1) // the port opens again
 	})
 	t.Run("a fault rule crashes one", func(t *testing.T) {
-		cluster := fencepost.RunT(t, fencepost.Brokers(3), fencepost.Topic("orders", 3))
-		gateway := fencepost.RunT(t, fencepost.Upstream(cluster.Bootstrap()), fencepost.Fault("crash 100ms after produce nth=2"))
+		cluster := kafkatest.RunT(t, kafkatest.Brokers(3), kafkatest.Topic("orders", 3))
+		gateway := kafkatest.RunT(t, fencepost.Upstream(cluster.Bootstrap()), kafkatest.Fault("crash 100ms after produce nth=2"))
 		produce(t, newClient(t, gateway), 0, 6)
 		gateway.CheckExactlyOnce(t, "orders")
-		if v, err := cluster.Verdict(t.Context(), fencepost.Query{}); err != nil || v.Cluster.Crashes > 0 {
+		if v, err := cluster.Verdict(t.Context(), kafkatest.Query{}); err != nil || v.Cluster.Crashes > 0 {
 			t.Errorf("a broker of the cluster itself crashed (%v):\n%s", err, v)
 		}
 	})
 	t.Run("leaders cannot move", func(t *testing.T) {
-		cluster := fencepost.RunT(t, fencepost.Brokers(3))
-		gateway := fencepost.RunT(t, fencepost.Upstream(cluster.Bootstrap()))
+		cluster := kafkatest.RunT(t, kafkatest.Brokers(3))
+		gateway := kafkatest.RunT(t, fencepost.Upstream(cluster.Bootstrap()))
 		if err := gateway.Fault("move before produce"); err == nil || !strings.Contains(err.Error(), "not possible on a real cluster") {
 			t.Errorf("got the error %v", err)
 		}
@@ -239,8 +242,8 @@ func TestUpstreamInFlight(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			cluster := meanDamage(t, fencepost.RunT(t, fencepost.Topic("orders", 1), fencepost.Fault("disconnect after produce every=9 times=all")))
-			gateway := fencepost.RunT(t, fencepost.Upstream(cluster.Addr()))
+			cluster := meanDamage(t, kafkatest.RunT(t, kafkatest.Topic("orders", 1), kafkatest.Fault("disconnect after produce every=9 times=all")))
+			gateway := kafkatest.RunT(t, fencepost.Upstream(cluster.Addr()))
 			client := newClient(t, gateway, append(options, kgo.ProducerBatchMaxBytes(1024))...)
 			for i := range records {
 				client.Produce(t.Context(), kgo.KeyStringRecord(fmt.Sprintf("o-%d", i), strings.Repeat("x", 100)), func(_ *kgo.Record, err error) {
@@ -253,8 +256,8 @@ func TestUpstreamInFlight(t *testing.T) {
 				t.Fatal(err)
 			}
 			client.Close()
-			gateway.Finish(t.Context())
-			v, err := gateway.Verdict(t.Context(), fencepost.Query{Final: true})
+			server.Of(gateway).Finish(t.Context())
+			v, err := gateway.Verdict(t.Context(), kafkatest.Query{Final: true})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -272,7 +275,7 @@ func TestUpstreamInFlight(t *testing.T) {
 					duplicated++
 				}
 			}
-			if got := v.Topics[0].Totals[verdict.Duplicated]; got != duplicated || len(copies) != records || v.Topics[0].State == fencepost.Pending {
+			if got := v.Topics[0].Totals[verdict.Duplicated]; got != duplicated || len(copies) != records || v.Topics[0].State == kafkatest.Pending {
 				t.Errorf("%d of %d records are stored more than once, and the verdict is %s", duplicated, len(copies), v)
 			}
 			t.Logf("%d batches, %d records stored more than once", v.Topics[0].Counts.Batches, duplicated)

@@ -6,7 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
@@ -20,7 +20,7 @@ func TestInMemoryCompression(t *testing.T) {
 		for range 3 {
 			t.Run(name, func(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) {
-					b := fencepost.RunT(t, fencepost.InMemory(), fencepost.Topic("orders", 1))
+					b := kafkatest.RunT(t, kafkatest.InMemory(), kafkatest.Topic("orders", 1))
 					cl := newClient(t, b, kgo.Dialer(b.Dial), kgo.ProducerBatchCompression(codec))
 					for range 3 {
 						if err := cl.ProduceSync(t.Context(), &kgo.Record{Value: make([]byte, 2000)}).FirstErr(); err != nil {
@@ -42,7 +42,7 @@ func TestTodayInVirtualTime(t *testing.T) {
 		"log.message.timestamp.after.max.ms=9223372036854775807": nil,
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			b := fencepost.RunT(t, fencepost.InMemory(), fencepost.Topic("orders", 1), fencepost.BrokerConfig(config))
+			b := kafkatest.RunT(t, kafkatest.InMemory(), kafkatest.Topic("orders", 1), kafkatest.BrokerConfig(config))
 			if err := pipedClient(t, b).ProduceSync(t.Context(), &kgo.Record{Timestamp: today}).FirstErr(); !errors.Is(err, want) {
 				t.Errorf("with %s: got %v, want %v", config, err, want)
 			}
@@ -53,8 +53,8 @@ func TestTodayInVirtualTime(t *testing.T) {
 func TestVerdictWait(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const wait = 20 * time.Second
-		b := fencepost.RunT(t, fencepost.InMemory(), fencepost.Topic("orders", 1),
-			fencepost.VerdictWait(wait), fencepost.Fault("disconnect after produce times=all"))
+		b := kafkatest.RunT(t, kafkatest.InMemory(), kafkatest.Topic("orders", 1),
+			kafkatest.VerdictWait(wait), kafkatest.Fault("disconnect after produce times=all"))
 		cl := newClient(t, b, kgo.Dialer(b.Dial), kgo.DisableIdempotentWrite(), kgo.RecordRetries(0))
 		if err := cl.ProduceSync(t.Context(), &kgo.Record{Value: []byte("v")}).FirstErr(); err == nil {
 			t.Error("the client got a response")

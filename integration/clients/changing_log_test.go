@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -58,7 +58,7 @@ func TestLostTail(t *testing.T) {
 // TestCompactedTopic reads a topic with gaps at both ends of a batch, an empty batch and a tombstone.
 func TestCompactedTopic(t *testing.T) {
 	t.Parallel()
-	b := fencepost.RunT(t, fencepost.Topic("prices", 1, "cleanup.policy=compact"))
+	b := kafkatest.RunT(t, kafkatest.Topic("prices", 1, "cleanup.policy=compact"))
 	for _, keys := range []string{"a b c", "d", "a c d e", "e"} { // each producer has one batch
 		producer, err := kgo.NewClient(kgo.SeedBrokers(b.Addr()), kgo.DefaultProduceTopic("prices"), kgo.ManualFlushing(),
 			kgo.ProducerBatchCompression(kgo.GzipCompression()))
@@ -118,13 +118,13 @@ func readUntil(t *testing.T, p *program, last int64) (all []string) {
 type lostTailCluster struct {
 	bootstrap, topic string
 	client           *kgo.Client
-	broker           *fencepost.Broker // nil for Apache Kafka
+	broker           *kafkatest.Broker // nil for Apache Kafka
 }
 
 func newLostTailCluster(t *testing.T) *lostTailCluster {
 	c := &lostTailCluster{topic: fmt.Sprint("tail-", time.Now().Unix())}
 	if *lostTailKafka == "" {
-		c.broker = fencepost.RunT(t, fencepost.Brokers(3), fencepost.Ignore(c.topic))
+		c.broker = kafkatest.RunT(t, kafkatest.Brokers(3), kafkatest.Ignore(c.topic))
 		c.bootstrap = c.broker.Bootstrap()
 	} else {
 		_, c.bootstrap, _ = strings.Cut(readKafkaFile(t, "plaintext.properties"), "=")
@@ -165,7 +165,7 @@ func (c *lostTailCluster) setRunning(t *testing.T, id int, running bool, brokers
 	case running:
 		err = c.broker.StartBroker(id)
 	default:
-		err = c.broker.CrashBroker(id, fencepost.Crash{})
+		err = c.broker.CrashBroker(id, kafkatest.Crash{})
 	}
 	for tick := time.Tick(50 * time.Millisecond); err == nil; <-tick {
 		var resp *kmsg.MetadataResponse

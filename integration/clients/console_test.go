@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/kafkatest"
 )
 
 // console runs one of Kafka's console tools and returns its output.
@@ -33,7 +33,7 @@ func requireConsole(t *testing.T) {
 func TestConsoleProducerPerfTest(t *testing.T) {
 	t.Parallel()
 	requireConsole(t)
-	b := fencepost.RunT(t, fencepost.Topic("perf", 1), fencepost.Fault("disconnect after produce every=10 times=all"))
+	b := kafkatest.RunT(t, kafkatest.Topic("perf", 1), kafkatest.Fault("disconnect after produce every=10 times=all"))
 	out := console(t, b.Addr(), "ProducerPerformance", "--topic", "perf", "--num-records", "10000", "--record-size", "100",
 		"--throughput", "-1", "--command-property", "batch.size=1000", "reconnect.backoff.ms=1", "reconnect.backoff.max.ms=10")
 	if !strings.Contains(out, "10000 records sent") {
@@ -49,7 +49,7 @@ func TestConsoleProducerPerfTest(t *testing.T) {
 func TestConsoleConfigs(t *testing.T) {
 	t.Parallel()
 	requireConsole(t)
-	b := fencepost.RunT(t, fencepost.Topic("orders", 1))
+	b := kafkatest.RunT(t, kafkatest.Topic("orders", 1))
 	of := []string{"ConfigCommand", "--entity-type", "topics", "--entity-name", "orders"}
 	console(t, b.Addr(), append(of, "--alter", "--add-config", "retention.ms=60000")...)
 	const want = "retention.ms=60000"
@@ -61,7 +61,7 @@ func TestConsoleConfigs(t *testing.T) {
 func TestConsoleGroups(t *testing.T) {
 	t.Parallel()
 	requireConsole(t)
-	b := fencepost.RunT(t)
+	b := kafkatest.RunT(t)
 	addr := groupBroker(t, b)
 	f := newGroupTopic(t, addr, uniqueTopic("console"))
 	f.send(t, laterRecords)

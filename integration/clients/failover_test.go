@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/kafkatest"
 )
 
 const (
@@ -28,18 +28,18 @@ func TestFailover(t *testing.T) {
 			if c.failsOnNewLeader {
 				partitions = 1 // no request goes to a broker that has lost another partition
 			}
-			options := []fencepost.Option{fencepost.Brokers(3), fencepost.Topic("orders", partitions)}
+			options := []kafkatest.Option{kafkatest.Brokers(3), kafkatest.Topic("orders", partitions)}
 			for n := range failoverCrashes {
 				from := (n + 1) * failoverRecords / 20 // each partition gets more records, whatever the client's partitioner
-				options = append(options, fencepost.Fault(fmt.Sprintf(
+				options = append(options, kafkatest.Fault(fmt.Sprintf(
 					"crash 300ms after produce partition=%d offset=%d..%d", n%partitions, from, failoverRecords)))
 			}
-			b := fencepost.RunT(t, options...)
+			b := kafkatest.RunT(t, options...)
 			c.failover(t, b)
 			checkStoredOnce(t, b)
 			b.Expect("orders", failoverRecords) // decides the doubt about records that have waited for a new leader
 			b.CheckExactlyOnce(t, "orders")
-			v, err := b.Verdict(t.Context(), fencepost.Query{Final: true})
+			v, err := b.Verdict(t.Context(), kafkatest.Query{Final: true})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -51,7 +51,7 @@ func TestFailover(t *testing.T) {
 }
 
 // failover writes all records, and checks that the client reports no error.
-func (c *client) failover(t *testing.T, b *fencepost.Broker) {
+func (c *client) failover(t *testing.T, b *kafkatest.Broker) {
 	mode, batch := "idempotent", 10
 	if c.pipelined {
 		mode = "pipelined"
@@ -72,7 +72,7 @@ func (c *client) failover(t *testing.T, b *fencepost.Broker) {
 }
 
 // checkStoredOnce compares the log with what the client had to write.
-func checkStoredOnce(t *testing.T, b *fencepost.Broker) {
+func checkStoredOnce(t *testing.T, b *kafkatest.Broker) {
 	t.Helper()
 	log, err := b.Records("orders")
 	if err != nil {

@@ -7,14 +7,14 @@ import (
 	"testing"
 	"time"
 
-	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 // groupBroker returns the address of the broker for group tests. FENCEPOST_GROUPS_AT
 // replaces it, for example by Apache Kafka.
-func groupBroker(t *testing.T, b *fencepost.Broker) string {
+func groupBroker(t *testing.T, b *kafkatest.Broker) string {
 	t.Helper()
 	if other := os.Getenv("FENCEPOST_GROUPS_AT"); other != "" {
 		return other

@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
+	"github.com/fencepostmq/fencepost/kafkatest"
 )
 
 // quickLagClients have one client for each of franz-go, librdkafka and Java. Only the full tests run the others.
@@ -34,7 +34,7 @@ func TestLag(t *testing.T) {
 
 func (c *client) readWithLag(t *testing.T) {
 	const records = 20
-	b := fencepost.RunT(t, fencepost.Fault("lag 1h before fetch topic=orders partition=0 name=slow"))
+	b := kafkatest.RunT(t, kafkatest.Fault("lag 1h before fetch topic=orders partition=0 name=slow"))
 	f := newGroupTopic(t, b.Addr(), "orders")
 	f.send(t, records)
 	member := *c
@@ -66,7 +66,7 @@ func (c *client) readWithLag(t *testing.T) {
 
 // wantNoSpin waits for some Fetch requests of an idle client. The broker holds each for the client's maximum wait,
 // so a slow machine cannot fail the test.
-func wantNoSpin(t *testing.T, b *fencepost.Broker) {
+func wantNoSpin(t *testing.T, b *kafkatest.Broker) {
 	const fetches, maxFetchesPerSecond = 4, 30
 	began := time.Now()
 	if err := b.Fault("delay 1ms before fetch times=all name=count"); err != nil {

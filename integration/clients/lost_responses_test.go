@@ -8,9 +8,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/fencepostmq/fencepost/internal/verdict/journal"
+	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
@@ -27,7 +27,7 @@ var codecNames = []string{"none", "gzip", "snappy", "lz4", "zstd"}
 
 // produceWithLostResponses fills a row of the table "lost" of README.md. The client produces
 // with each codec, and without idempotence, while the response to every tenth batch is lost.
-func (c *client) produceWithLostResponses(t *testing.T, p *page, b *fencepost.Broker) {
+func (c *client) produceWithLostResponses(t *testing.T, p *page, b *kafkatest.Broker) {
 	var safe, unsafe []string
 	if c.missing != "idempotence" {
 		safe = c.createJobs(t, b, c.codecs, "idempotent")
@@ -65,7 +65,7 @@ func (c *client) produceWithLostResponses(t *testing.T, p *page, b *fencepost.Br
 }
 
 // checkDuplicates checks the records that were sent without idempotence.
-func (c *client) checkDuplicates(t *testing.T, p *page, b *fencepost.Broker, topic string) {
+func (c *client) checkDuplicates(t *testing.T, p *page, b *kafkatest.Broker, topic string) {
 	v := verdictOn(t, b, topic)
 	if !strings.HasSuffix(findings(v), "duplicated") {
 		t.Errorf("without idempotence, and the verdict is %s", v)
@@ -74,7 +74,7 @@ func (c *client) checkDuplicates(t *testing.T, p *page, b *fencepost.Broker, top
 	checkLog(t, readLog(t, b.Addr(), topic), "none")
 }
 
-func (c *client) createJobs(t *testing.T, b *fencepost.Broker, codecs []string, mode string) (jobs []string) {
+func (c *client) createJobs(t *testing.T, b *kafkatest.Broker, codecs []string, mode string) (jobs []string) {
 	for _, codec := range codecs {
 		topic := c.topic(mode + "-" + codec)
 		makeTopic(t, b, topic, fmt.Sprintf("disconnect after produce topic=%s every=10 times=all", topic))
@@ -85,7 +85,7 @@ func (c *client) createJobs(t *testing.T, b *fencepost.Broker, codecs []string, 
 
 func topicOf(job string) string { return strings.Split(job, ",")[0] }
 
-func makeTopic(t *testing.T, b *fencepost.Broker, topic, rule string) {
+func makeTopic(t *testing.T, b *kafkatest.Broker, topic, rule string) {
 	t.Helper()
 	if err := b.CreateTopic(topic, 1); err != nil {
 		t.Fatal(err)

@@ -10,6 +10,7 @@ import (
 	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/fencepostmq/fencepost/internal/verdict/journal"
+	"github.com/fencepostmq/fencepost/kafkatest"
 )
 
 // TestMatrix runs every client, and compares the results with README.md. With -update
@@ -52,16 +53,16 @@ const gatewayEnv = "FENCEPOST_GATEWAY"
 func isRealCluster(gateway string) bool { return gateway != "" && gateway != "true" }
 
 // runBroker runs a broker, see gatewayEnv.
-func runBroker(t *testing.T) *fencepost.Broker {
+func runBroker(t *testing.T) *kafkatest.Broker {
 	gateway := os.Getenv(gatewayEnv)
 	if isRealCluster(gateway) {
-		return fencepost.RunT(t, fencepost.Upstream("", filepath.Join(gateway, "plaintext.properties")))
+		return kafkatest.RunT(t, fencepost.Upstream("", filepath.Join(gateway, "plaintext.properties")))
 	}
-	b := fencepost.RunT(t, fencepost.Partitions(3))
+	b := kafkatest.RunT(t, kafkatest.Partitions(3))
 	if gateway == "" {
 		return b
 	}
-	return fencepost.RunT(t, fencepost.Upstream(b.Addr()))
+	return kafkatest.RunT(t, fencepost.Upstream(b.Addr()))
 }
 
 // topic returns the name of a topic that no other client uses, because a real cluster has those of all clients.
@@ -70,7 +71,7 @@ func (c *client) topic(what string) string {
 }
 
 // createTopic has the client create, list and describe a topic.
-func (c *client) createTopic(t *testing.T, p *page, b *fencepost.Broker) {
+func (c *client) createTopic(t *testing.T, p *page, b *kafkatest.Broker) {
 	if isRealCluster(os.Getenv(gatewayEnv)) {
 		t.Skip("the broker that the client asks next may not know the new topic yet")
 	}
@@ -88,9 +89,9 @@ func (c *client) createTopic(t *testing.T, p *page, b *fencepost.Broker) {
 }
 
 // verdictOn returns the verdict on a topic.
-func verdictOn(t *testing.T, b *fencepost.Broker, topic string) verdict.Topic {
+func verdictOn(t *testing.T, b *kafkatest.Broker, topic string) verdict.Topic {
 	t.Helper()
-	v, err := b.Verdict(t.Context(), fencepost.Query{Topics: []string{topic}, Final: true})
+	v, err := b.Verdict(t.Context(), kafkatest.Query{Topics: []string{topic}, Final: true})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -115,7 +116,7 @@ func findings(v verdict.Topic) string {
 }
 
 // eventsOn returns the deliveries to a topic.
-func eventsOn(b *fencepost.Broker, topic string) (all []journal.Event) {
+func eventsOn(b *kafkatest.Broker, topic string) (all []journal.Event) {
 	for _, e := range b.Events() {
 		if e.Topic == topic && e.Kind == journal.KindBatch {
 			all = append(all, e)

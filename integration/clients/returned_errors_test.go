@@ -5,9 +5,9 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/fencepostmq/fencepost/internal/verdict/journal"
+	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
@@ -49,7 +49,7 @@ func (f producerFault) topic(c *client) string { return c.topic(f.phase + "-" + 
 
 // produceWithErrors fills a column of the tables "before" and "after" of README.md. It runs the
 // client with every fault, each with another producer and topic.
-func (c *client) produceWithErrors(t *testing.T, p *page, b *fencepost.Broker) {
+func (c *client) produceWithErrors(t *testing.T, p *page, b *kafkatest.Broker) {
 	mode := "idempotent"
 	if c.missing == "idempotence" {
 		mode = "plain"

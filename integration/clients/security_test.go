@@ -9,34 +9,35 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/kafkatest"
 )
 
 // secured returns the client with the environment that makes its program use TLS and SCRAM.
-func (c *client) secured(b *fencepost.Broker) *client {
+func (c *client) secured(b *kafkatest.Broker) *client {
 	secured := *c
 	secured.env = append([]string{"KAFKA_SSL_CA_LOCATION=" + b.CAFile(), "GROUP_PROTOCOL=classic"}, c.env...)
 	return &secured
 }
 
 // runSecureBroker runs a broker with TLS and SASL, see gatewayEnv. The gateway has another certificate.
-func runSecureBroker(t *testing.T, topic string, rule fencepost.Option) *fencepost.Broker {
-	options := []fencepost.Option{fencepost.Topic(topic, 1), fencepost.TLS()}
+func runSecureBroker(t *testing.T, topic string, rule kafkatest.Option) *kafkatest.Broker {
+	options := []kafkatest.Option{kafkatest.Topic(topic, 1), kafkatest.TLS()}
 	gateway := os.Getenv(gatewayEnv)
 	if isRealCluster(gateway) {
-		return fencepost.RunT(t, append(options, fencepost.Upstream("", filepath.Join(gateway, "sasl_ssl.properties")), rule)...)
+		return kafkatest.RunT(t, append(options, fencepost.Upstream("", filepath.Join(gateway, "sasl_ssl.properties")), rule)...)
 	}
-	options = append(options, fencepost.SASL("app", "secret"))
+	options = append(options, kafkatest.SASL("app", "secret"))
 	if gateway == "" {
-		return fencepost.RunT(t, append(options, rule)...)
+		return kafkatest.RunT(t, append(options, rule)...)
 	}
-	cluster := fencepost.RunT(t, options...)
+	cluster := kafkatest.RunT(t, options...)
 	file := filepath.Join(t.TempDir(), "client.properties")
 	properties := "security.protocol=SASL_SSL\nssl.ca.location=" + cluster.CAFile() + "\n" +
 		"sasl.mechanism=SCRAM-SHA-256\nsasl.username=app\nsasl.password=secret\n"
 	if err := os.WriteFile(file, []byte(properties), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	return fencepost.RunT(t, fencepost.TLS(), fencepost.Upstream(cluster.Addr(), file), rule)
+	return kafkatest.RunT(t, kafkatest.TLS(), fencepost.Upstream(cluster.Addr(), file), rule)
 }
 
 // TestSecurity lets each client produce and consume with TLS and SCRAM while acknowledgements are lost.
@@ -49,7 +50,7 @@ func TestSecurity(t *testing.T) {
 			}
 			t.Parallel()
 			topic := c.topic("orders")
-			b := runSecureBroker(t, topic, fencepost.Fault("disconnect after produce every=2"))
+			b := runSecureBroker(t, topic, kafkatest.Fault("disconnect after produce every=2"))
 			secured, mode := c.secured(b), "idempotent"
 			if c.missing == "idempotence" {
 				mode = "plain"
@@ -83,8 +84,8 @@ func TestReauthentication(t *testing.T) {
 	c := stockClients[slices.IndexFunc(stockClients, func(c *client) bool { return c.name == "Java" })]
 	c.require(t)
 	const handshakes = "delay 1ms before sasl_handshake times=all"
-	b := fencepost.RunT(t, fencepost.Topic("orders", 1), fencepost.TLS(), fencepost.SASL("app", "secret"),
-		fencepost.BrokerConfig("connections.max.reauth.ms=5000"), fencepost.Fault(handshakes))
+	b := kafkatest.RunT(t, kafkatest.Topic("orders", 1), kafkatest.TLS(), kafkatest.SASL("app", "secret"),
+		kafkatest.BrokerConfig("connections.max.reauth.ms=5000"), kafkatest.Fault(handshakes))
 	p := c.secured(b).start(t, b.Addr(), "consume", "orders", "readers")
 
 	ctx, cancel := context.WithTimeout(t.Context(), clientTimeout)

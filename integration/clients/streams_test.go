@@ -3,7 +3,7 @@ package clients
 import (
 	"testing"
 
-	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
@@ -13,7 +13,7 @@ func TestStreams(t *testing.T) {
 	t.Parallel()
 	c := &client{name: "Kafka Streams", installed: "clients/java/stamp", argv: java("Streams")}
 	c.require(t)
-	b := fencepost.RunT(t, fencepost.Partitions(2))
+	b := kafkatest.RunT(t, kafkatest.Partitions(2))
 	addr := groupBroker(t, b)
 	isFencepost := addr == b.Addr() // FENCEPOST_GROUPS_AT can name another broker
 	from, to := newGroupTopic(t, addr, uniqueTopic("streams-from")), newGroupTopic(t, addr, uniqueTopic("streams-to"))

@@ -11,9 +11,9 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
+	"github.com/fencepostmq/fencepost/kafkatest"
 )
 
 // runScript runs a shell script as the command's program.
@@ -139,7 +139,7 @@ func TestCommandUsageError(t *testing.T) {
 		{"an address without a port", []string{"--listen", "127.0.0.1"}, `invalid address "127\.0\.0\.1": want HOST:PORT, such as 127\.0\.0\.1:9092`, tryHelp},
 		{"a port that cannot be", []string{"--listen", "127.0.0.1:99999"}, `cannot listen on 127\.0\.0\.1:99999: .*port.*`, tryPort},
 		{"a bad advertised address", []string{"--listen", "127.0.0.1:0=here"}, `invalid address "here": want HOST:PORT, such as 127\.0\.0\.1:9092`, tryHelp},
-		{"a bad verb", []string{"--fault", "disconect after produce"}, `fault "disconect after produce", column 1: unknown action "disconect": want drop, disconnect, error CODE, outage DURATION, lag DURATION, hide, crash, move, kill, pause DURATION, throttle DURATION, delay DURATION, hold or observe; did you mean "disconnect"\?`, tryFault},
+		{"a bad verb", []string{"--fault", "disconect after produce"}, `fault "disconect after produce", column 1: unknown action "disconect": want drop, disconnect, error CODE, nack, outage DURATION, lag DURATION, hide, crash, move, kill, pause DURATION, throttle DURATION, delay DURATION, hold or observe; did you mean "disconnect"\?`, tryFault},
 		{"a bad key", []string{"--fault", "drop after produce topics=orders"}, `fault "drop after produce topics=orders", column 20: .*"topics".*did you mean "topic"\?`, tryFault},
 		{"a fault twice by one name", []string{"--fault", "drop after produce name=a", "--fault", "drop before produce name=a"}, `fault .*: that name is taken by .*`, tryHelp},
 		{"a bad topic", []string{"--topic", "orders:many"}, `topic "orders:many": invalid number of partitions "many": .*such as orders:3`, tryHelp},
@@ -191,7 +191,7 @@ func TestCommandDelayedResponse(t *testing.T) {
 // TestCommandOtherBroker runs a program that writes to another broker than the command's.
 func TestCommandOtherBroker(t *testing.T) {
 	t.Parallel()
-	other := fencepost.RunT(t)
+	other := kafkatest.RunT(t)
 	write := append([]string{"--", "env", "KAFKA_BOOTSTRAP_SERVERS=" + other.Addr()}, commandtest.Writer(t, "confluent-kafka", "1", "each")...)
 	for _, tt := range []struct {
 		flags []string

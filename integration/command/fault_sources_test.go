@@ -11,9 +11,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
 	"github.com/fencepostmq/fencepost/internal/web"
+	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
@@ -63,7 +63,7 @@ var faultSources = []faultSource{
 		return b
 	}},
 	{"an option in Go", func(t *testing.T, rule string) *ruleBroker {
-		_, b := startGoBroker(t, fencepost.Fault(rule))
+		_, b := startGoBroker(t, kafkatest.Fault(rule))
 		return b
 	}},
 	{"a call in Go", func(t *testing.T, rule string) *ruleBroker {
@@ -98,8 +98,8 @@ func startCommandBroker(t *testing.T, flags ...string) *ruleBroker {
 }
 
 // startGoBroker runs a broker in the test.
-func startGoBroker(t *testing.T, options ...fencepost.Option) (*fencepost.Broker, *ruleBroker) {
-	b, err := fencepost.Run(append(options, fencepost.Topic("orders", 1))...)
+func startGoBroker(t *testing.T, options ...kafkatest.Option) (*kafkatest.Broker, *ruleBroker) {
+	b, err := kafkatest.Run(append(options, kafkatest.Topic("orders", 1))...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -157,7 +157,7 @@ func TestFaultSourcesInvalidRule(t *testing.T) {
 		t.Fatal(err)
 	}
 	messages := map[string]string{"POST /faults": problem.Error()}
-	_, err = fencepost.Run(fencepost.Fault(bad))
+	_, err = kafkatest.Run(kafkatest.Fault(bad))
 	messages["Go"] = fmt.Sprint(err)
 	flag := commandtest.Start(t, nil, "", commandtest.Path(t), "--listen", "127.0.0.1:0", "--http", "off", "--fault", bad)
 	if code := flag.Wait(t); code != 2 {

@@ -10,9 +10,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/recordbatch"
 	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
+	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/google/go-cmp/cmp"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -52,7 +52,7 @@ type threeBrokers struct {
 }
 
 func fencepostBrokers(t *testing.T) *threeBrokers {
-	b := fencepost.RunT(t, fencepost.Brokers(3))
+	b := kafkatest.RunT(t, kafkatest.Brokers(3))
 	c := &threeBrokers{addresses: strings.Split(b.Bootstrap(), ","), compact: b.Compact}
 	c.setRunning = func(id int, running bool) error {
 		switch {
@@ -61,7 +61,7 @@ func fencepostBrokers(t *testing.T) *threeBrokers {
 		case c.stopsCleanly:
 			return b.StopBroker(id)
 		}
-		return b.CrashBroker(id, fencepost.Crash{})
+		return b.CrashBroker(id, kafkatest.Crash{})
 	}
 	return c
 }

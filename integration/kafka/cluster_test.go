@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
+	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/google/go-cmp/cmp"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -73,8 +73,8 @@ func TestCluster(t *testing.T) {
 		}
 		recorded.save(t, file, stages)
 	}
-	b := fencepost.RunT(t, fencepost.Brokers(3))
-	got := playCluster(t, b.Bootstrap(), func() error { return b.CrashBroker(2, fencepost.Crash{}) })
+	b := kafkatest.RunT(t, kafkatest.Brokers(3))
+	got := playCluster(t, b.Bootstrap(), func() error { return b.CrashBroker(2, kafkatest.Crash{}) })
 	for _, stage := range clusterStages() {
 		for i, want := range recorded[stage.name] {
 			if d := cmp.Diff(want.String(), got[stage.name][i].String()); d != "" {

@@ -14,6 +14,7 @@ import (
 
 	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/gateway/upstream"
+	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -29,7 +30,7 @@ const outageSlack = 2 * time.Second
 func TestGatewayOutage(t *testing.T) {
 	const topic, brokers = "outage", 3
 	dir, settings, kafka := clusterOfScript(t)
-	gateway := fencepost.RunT(t, fencepost.Upstream("", settings), fencepost.Topic(topic, brokers), fencepost.Identity("value"))
+	gateway := kafkatest.RunT(t, fencepost.Upstream("", settings), kafkatest.Topic(topic, brokers), kafkatest.Identity("value"))
 	direct, relayed := newClient(t, kafka.Options()...), newClient(t, kgo.SeedBrokers(strings.Split(gateway.Bootstrap(), ",")...))
 	for id := range brokers {
 		ctx, end := context.WithCancel(t.Context())
@@ -57,7 +58,7 @@ func TestGatewayNewTopic(t *testing.T) {
 	client := newClient(t, kafka.Options()...)
 	for n := range 10 {
 		topic := "new-" + strconv.Itoa(n)
-		fencepost.RunT(t, fencepost.Upstream("", settings), fencepost.Topic(topic, 20))
+		kafkatest.RunT(t, fencepost.Upstream("", settings), kafkatest.Topic(topic, 20))
 		req := kmsg.NewPtrMetadataRequest()
 		req.Topics = []kmsg.MetadataRequestTopic{{Topic: &topic}}
 		for id := range 3 {

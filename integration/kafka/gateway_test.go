@@ -7,7 +7,9 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/internal/server"
 	"github.com/fencepostmq/fencepost/internal/verdict"
+	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
@@ -43,13 +45,13 @@ func TestGateway(t *testing.T) {
 }
 
 // runGateway runs a gateway in front of the live Apache Kafka, or skips the test.
-func runGateway(t *testing.T, options ...fencepost.Option) *fencepost.Broker {
+func runGateway(t *testing.T, options ...kafkatest.Option) *kafkatest.Broker {
 	t.Helper()
 	address := kafkaAddress(t)
 	if address == "" {
 		t.Skip("needs a live Kafka: FENCEPOST_KAFKA=HOST:PORT or FENCEPOST_KAFKA=start")
 	}
-	return fencepost.RunT(t, append(options, fencepost.Upstream(address))...)
+	return kafkatest.RunT(t, append(options, fencepost.Upstream(address))...)
 }
 
 func TestGatewayVerdict(t *testing.T) {
@@ -58,11 +60,11 @@ func TestGatewayVerdict(t *testing.T) {
 		client []kgo.Opt
 		want   string
 	}{
-		{"gateway-idempotent", nil, string(fencepost.ExactlyOnce)},
-		{"gateway-plain", []kgo.Opt{kgo.DisableIdempotentWrite()}, string(fencepost.NotExactlyOnce)},
+		{"gateway-idempotent", nil, string(kafkatest.ExactlyOnce)},
+		{"gateway-plain", []kgo.Opt{kgo.DisableIdempotentWrite()}, string(kafkatest.NotExactlyOnce)},
 	} {
 		t.Run(tt.topic, func(t *testing.T) {
-			gateway := runGateway(t, fencepost.Topic(tt.topic, 1), fencepost.Fault("disconnect after produce attempt=1 times=all"))
+			gateway := runGateway(t, kafkatest.Topic(tt.topic, 1), kafkatest.Fault("disconnect after produce attempt=1 times=all"))
 			client, err := kgo.NewClient(append(tt.client, kgo.SeedBrokers(gateway.Addr()), kgo.DefaultProduceTopic(tt.topic))...)
 			if err != nil {
 				t.Fatal(err)
@@ -73,7 +75,7 @@ func TestGatewayVerdict(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			v, err := gateway.Verdict(t.Context(), fencepost.Query{Final: true})
+			v, err := gateway.Verdict(t.Context(), kafkatest.Query{Final: true})
 			if err != nil || string(v.State) != tt.want {
 				t.Errorf("got %v (%v), want %s", v, err, tt.want)
 			}
@@ -94,8 +96,8 @@ func TestGatewayChangedRecords(t *testing.T) {
 			topic := fmt.Sprintf("changed-%s-%t", name, idempotent)
 			t.Run(topic, func(t *testing.T) {
 				t.Parallel()
-				cluster := runGateway(t, fencepost.Topic(topic, 1, configs...), fencepost.Fault("disconnect after produce every=2 times=all client=app"))
-				gateway := fencepost.RunT(t, fencepost.Upstream(cluster.Addr()))
+				cluster := runGateway(t, kafkatest.Topic(topic, 1, configs...), kafkatest.Fault("disconnect after produce every=2 times=all client=app"))
+				gateway := kafkatest.RunT(t, fencepost.Upstream(cluster.Addr()))
 				options := []kgo.Opt{kgo.DefaultProduceTopic(topic), kgo.ProducerBatchCompression(kgo.SnappyCompression())}
 				other := newClient(t, append(options, kgo.SeedBrokers(kafkaAddress(t)))...)
 				options = append(options, kgo.SeedBrokers(gateway.Addr()), kgo.ClientID("app"))
@@ -112,18 +114,18 @@ func TestGatewayChangedRecords(t *testing.T) {
 					}
 				}
 				client.Close()
-				gateway.Finish(t.Context())
+				server.Of(gateway).Finish(t.Context())
 				if name == "compaction" {
 					awaitCompaction(t, other, cluster, topic, records)
 				}
-				for _, b := range []*fencepost.Broker{cluster, gateway} {
-					v, err := b.Verdict(t.Context(), fencepost.Query{Final: true})
+				for _, b := range []*kafkatest.Broker{cluster, gateway} {
+					v, err := b.Verdict(t.Context(), kafkatest.Query{Final: true})
 					if err != nil {
 						t.Fatal(err)
 					}
-					state, duplicates := fencepost.ExactlyOnce, 0
+					state, duplicates := kafkatest.ExactlyOnce, 0
 					if !idempotent {
-						state, duplicates = fencepost.NotExactlyOnce, int(v.Topics[0].Counts.Records)-records
+						state, duplicates = kafkatest.NotExactlyOnce, int(v.Topics[0].Counts.Records)-records
 					}
 					if got := v.Topics[0].Totals[verdict.Duplicated]; v.State != state || got != duplicates || len(v.Topics[0].Totals) > 1 {
 						t.Errorf("got %s, want %s with %d duplicates", v, state, duplicates)
@@ -136,7 +138,7 @@ func TestGatewayChangedRecords(t *testing.T) {
 
 // awaitCompaction waits until each record of a topic is there once. Another one has to be written, because the latest segment of the log
 // is not compacted.
-func awaitCompaction(t *testing.T, client *kgo.Client, cluster *fencepost.Broker, topic string, records int) {
+func awaitCompaction(t *testing.T, client *kgo.Client, cluster *kafkatest.Broker, topic string, records int) {
 	t.Helper()
 	if err := new(scriptState).await("compaction", func() (bool, error) {
 		const last = "last"
@@ -144,7 +146,7 @@ func awaitCompaction(t *testing.T, client *kgo.Client, cluster *fencepost.Broker
 			return false, err
 		}
 		all, err := cluster.Records(topic)
-		all = slices.DeleteFunc(all, func(r fencepost.Record) bool { return string(r.Key) == last })
+		all = slices.DeleteFunc(all, func(r kafkatest.Record) bool { return string(r.Key) == last })
 		return len(all) == records, err
 	}); err != nil {
 		t.Fatal(err)

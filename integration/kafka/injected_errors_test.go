@@ -6,9 +6,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/lists"
 	"github.com/fencepostmq/fencepost/internal/wire"
+	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -18,17 +18,17 @@ import (
 //	java -cp "$HOME/.cache/fencepost/kafka-4.4.0/*" integration/kafka/FailingBroker.java 19191 &
 //	FENCEPOST_KAFKA_FAILING=127.0.0.1:19191 go test ./integration/kafka -run TestResponses/injected -record
 func compareInjectedErrors(t *testing.T) {
-	var rules []fencepost.Option
+	var rules []kafkatest.Option
 	var scripts []script
 	for _, api := range wire.APIs() {
-		rules = append(rules, fencepost.Fault("error UNKNOWN_SERVER_ERROR before "+api.SnakeName()+" times=all"))
+		rules = append(rules, kafkatest.Fault("error UNKNOWN_SERVER_ERROR before "+api.SnakeName()+" times=all"))
 		sc := script{name: "a failed " + api.Name, alone: true}
 		for _, st := range samples([]wire.API{api}, "t") {
 			sc.steps = append(sc.steps, withoutMessages(st))
 		}
 		scripts = append(scripts, sc)
 	}
-	c := &comparison{kafka: os.Getenv("FENCEPOST_KAFKA_FAILING"), policies: map[bool]string{false: fencepost.RunT(t, rules...).Addr()}}
+	c := &comparison{kafka: os.Getenv("FENCEPOST_KAFKA_FAILING"), policies: map[bool]string{false: kafkatest.RunT(t, rules...).Addr()}}
 	c.compareFile(t, "failed_requests", scripts)
 }
 
@@ -57,7 +57,7 @@ func clearMessages(v reflect.Value) {
 // TestInjectedDenials lets a fault rule return each error with which Kafka's authorizer has failed a request, and compares the
 // responses.
 func TestInjectedDenials(t *testing.T) {
-	b := fencepost.RunT(t, fencepost.SASL(admin, password), fencepost.SASL(app, password), fencepost.ACLs(), fencepost.Superuser(admin), fencepost.Superuser(app))
+	b := kafkatest.RunT(t, kafkatest.SASL(admin, password), kafkatest.SASL(app, password), kafkatest.ACLs(), kafkatest.Superuser(admin), kafkatest.Superuser(app))
 	recorded, compared := load(t, "acls_denied"), 0
 	for _, sc := range withACLs(deniedScripts) {
 		var want []response

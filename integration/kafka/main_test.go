@@ -27,8 +27,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/wire"
+	"github.com/fencepostmq/fencepost/kafkatest"
 	"go.uber.org/goleak"
 )
 
@@ -69,7 +69,7 @@ func TestMain(m *testing.M) {
 // producers.
 func startFencepost(t *testing.T, unknownProducer string) string {
 	t.Helper()
-	b := fencepost.RunT(t, fencepost.Listen("127.0.0.1:0"), fencepost.AutoCreate(true), fencepost.Partitions(defaultPartitions),
-		fencepost.UnknownProducer(unknownProducer))
+	b := kafkatest.RunT(t, kafkatest.Listen("127.0.0.1:0"), kafkatest.AutoCreate(true), kafkatest.Partitions(defaultPartitions),
+		kafkatest.UnknownProducer(unknownProducer))
 	return b.Addr()
 }

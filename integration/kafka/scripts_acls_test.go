@@ -8,9 +8,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/lists"
 	"github.com/fencepostmq/fencepost/internal/wire"
+	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -22,7 +22,7 @@ const saslPortDistance = 20
 //	AUTHORIZER=true integration/kafka/start-kafka .cache/kafka-data 19192 1 \
 //		env FENCEPOST_KAFKA_ACLS=127.0.0.1:19192 go test ./integration/kafka -run TestResponses/ACLs -record
 func compareWithACLs(t *testing.T) {
-	b := fencepost.RunT(t, fencepost.SASL(admin, password), fencepost.SASL(app, password), fencepost.ACLs(), fencepost.Superuser(admin))
+	b := kafkatest.RunT(t, kafkatest.SASL(admin, password), kafkatest.SASL(app, password), kafkatest.ACLs(), kafkatest.Superuser(admin))
 	c := &comparison{policies: map[bool]string{false: b.Addr()}}
 	if address := os.Getenv("FENCEPOST_KAFKA_ACLS"); address != "" {
 		awaitAllCoordinators(t, address)

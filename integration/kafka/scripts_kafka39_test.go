@@ -7,7 +7,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -16,7 +16,7 @@ import (
 //	KAFKA_VERSION=3.9.1 integration/kafka/start-kafka .cache/kafka-data 19192 1 \
 //		env FENCEPOST_KAFKA_39=127.0.0.1:19192 go test ./integration/kafka -run TestResponses/3.9 -record
 func compareWithKafka39(t *testing.T) {
-	b := fencepost.RunT(t, fencepost.KafkaVersion("3.9"))
+	b := kafkatest.RunT(t, kafkatest.KafkaVersion("3.9"))
 	c := &comparison{kafka: os.Getenv("FENCEPOST_KAFKA_39"), policies: map[bool]string{false: b.Addr()}}
 	if c.kafka != "" {
 		awaitAllCoordinators(t, c.kafka)

@@ -34,13 +34,22 @@ func storeValidPolls() {
 	}
 }
 
+// withoutFrame removes the id of a schema from the beginning of a value.
+func withoutFrame(value []byte) []byte {
+	const frameLength = 5
+	if len(value) > frameLength && value[0] == 0 {
+		return value[frameLength:]
+	}
+	return value
+}
+
 func validInserts(records []*kgo.Record) (inserts []statement) {
 	for _, r := range records {
 		var o struct {
 			ID    string
 			Cents int32 // as Java's int
 		}
-		switch err := json.Unmarshal(r.Value, &o); {
+		switch err := json.Unmarshal(withoutFrame(r.Value), &o); {
 		case err != nil:
 			log.Print(err)
 		case o.ID != "" && isMySQL: // INSERT IGNORE would cut a long text

@@ -15,7 +15,7 @@ var knownBugs = strings.Fields(`
 	gives-up-late holds-commit ignores-body ignores-error ignores-errors in-memory keeps keeps-claims keeps-revoked key-after key-before
 	key-in-memory latest lists-its-loads logs-errors logs-to-topic marks-first needs-an-order new-id-and-offsets-first new-key new-transactional-id no-flush no-group
 	no-idempotence no-inbox no-key no-leader no-outbox no-rewind no-shutdown-hook no-topic none-but-slow not-idempotent offsets-outside one-port
-	only-bad only-counts only-when-full output-outside overwrites pays-in-parts pool reads reads-aborted reads-by-id reads-on rejects-retries
+	only-bad only-counts only-when-full output-outside overwrites own-keys pays-in-parts pool random-keys reads reads-aborted reads-by-id reads-on rejects-retries
 	repeats repeats-all repeats-transaction resends resets-status retries-bad-record retries-commit retries-from-memory retries-later retries-without-amount
 	sends-first sets-early-aside side-by-side skips-after-restart skips-failures skips-the-rest skips-without-token stale-lock stalls stays-broken stops-at-bad-event
 	stores-first swallows-503 swallows-errors temporary-slot timers-in-memory transacts two-statements two-transactions waits-for-order writes-in-cells`)

@@ -39,11 +39,12 @@ func batch() {
 // tracker commits up to the first record that is not done.
 func tracker() {
 	client := newClient(consumerOptions(), kgo.DisableAutoCommit())
-	for next := int64(-1); ; {
+	for next := map[int32]int64{}; ; {
 		for r := range client.PollFetches(ctx).RecordsAll() {
-			if billOnce(orderOf(r)); bug != "counts-offsets" || next < 0 || r.Offset == next {
+			offset, hasBegun := next[r.Partition]
+			if billOnce(orderOf(r)); bug != "counts-offsets" || !hasBegun || r.Offset == offset {
 				commit(client, r)
-				next = r.Offset + 1
+				next[r.Partition] = r.Offset + 1
 			}
 		}
 	}

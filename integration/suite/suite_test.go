@@ -10,7 +10,7 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	os.Exit(kafkatest.RunSuite(m, kafkatest.Fault("error REQUEST_TIMED_OUT after produce batch=new times=all")))
+	os.Exit(kafkatest.RunSuite(m))
 }
 
 func TestSend(t *testing.T) {
@@ -23,7 +23,7 @@ func TestSend(t *testing.T) {
 	if err := producer.ProduceSync(t.Context(), kgo.StringRecord("order 1")).FirstErr(); err != nil {
 		t.Fatal(err)
 	}
-	if fired, err := b.Fired(""); fired != 1 || err != nil {
-		t.Errorf("the suite's rule has fired %d times (%v), want 1", fired, err)
+	if fired, err := b.Fired(""); fired != 2 || err != nil {
+		t.Errorf("the suite's rules have fired %d times (%v), want 2", fired, err)
 	}
 }

@@ -44,6 +44,14 @@ func TestDependencyBadRecords(t *testing.T) {
 	}
 }
 
+func TestDependencyEncodedBadRecord(t *testing.T) {
+	tier.Need(t, tier.EndToEnd)
+	t.Parallel()
+	schema := commandtest.WriteFile(t, "order.schema.json", `{"$schema": "http://json-schema.org/draft-07/schema#", "type": "object"}`)
+	flags := []string{"--only=unstorable", "--schema=orders=" + schema, "--input=orders=" + ordersFile(t), withTables(t, "schema.sql")}
+	wantFinding(t, sweepCommand(t, nil, flags, service(t, "sql-validates", "drops-poll")), cell.Lost, "a record that cannot be stored")
+}
+
 // TestDependencyBadRecordWithoutOutput has programs that write nothing for some good records, and nothing for the bad one.
 func TestDependencyBadRecordWithoutOutput(t *testing.T) {
 	t.Parallel()

@@ -25,6 +25,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/testkit/servertest"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 	"github.com/fencepostmq/fencepost/internal/text"
+	"github.com/fencepostmq/fencepost/kafkatest"
 )
 
 const refused = "refused a connection to "
@@ -124,7 +125,7 @@ func TestConfineRedis(t *testing.T) {
 
 func TestConfineSecondBroker(t *testing.T) {
 	t.Parallel()
-	other := fencepost.RunT(t, fencepost.Topic("audit", 1))
+	other := kafkatest.RunT(t, kafkatest.Topic("audit", 1))
 	script := "echo started | " + commandtest.Kcat(t) + " -P -t audit -b " + other.Addr() + "; exec ./service relay {dir}"
 	wantRefusal(t, other.Addr()+", probably another Kafka broker", script)
 	if v, _ := other.Verdict(t.Context()); v.Stored() {
@@ -266,26 +267,23 @@ func TestConfineSQLite(t *testing.T) {
 	t.Parallel()
 	const serve, write = "exec ./service relay {dir}", `sqlite3 "$DB" "update prices set cents = 0"`
 	sweep := []string{"sweep", "--list", "--input", "orders=orders.jsonl"}
+	const refusal = `refused a write to \S+/app.db.* add --may-write /`
 	for name, c := range map[string]struct {
 		command []string
 		script  string
-		code    int
-		want    string
+		code    int    // if the file is elsewhere
+		want    string // the same
 	}{
-		"a reader":              {sweep, `[ "$(sqlite3 "$DB" "select cents from prices")" = 437 ] && ` + serve, 0, "app.db is read-only"},
-		"a writer":              {sweep, write + " && " + serve, 2, `tried to write to SQLite.*app.db is read-only.*--setup 'cp \S*app.db\* \{dir\}'`},
+		"a reader":              {sweep, `[ "$(sqlite3 "$DB" "select cents from prices")" = 437 ] && ` + serve, 0, refusal},
+		"a writer":              {sweep, write + " && " + serve, 2, "tried to write to SQLite.*" + refusal},
 		"a writer that goes on": {sweep, write + "; " + serve, 2, "tried to write to SQLite"},
-		"a removal":             {sweep, `rm "$DB" && ` + serve, 2, "app.db is read-only"},
-		"--setup":               {append(sweep[:4:4], "--setup", write), serve, 2, "app.db is read-only"},
-		"the advised flags":     {append(sweep[:4:4], "--setup", `cp "$DB"* {dir}`), "DB={dir}/app.db; " + write + " && " + serve, 0, ""},
-		"a single run":          {[]string{"--input", "orders=orders.jsonl"}, write + " && " + serve, 8, "app.db is read-only"},
-		"init":                  {[]string{"init"}, `sqlite3 app.d? "delete from prices"`, 0, "app.db is read-only"},
-		"records":               {[]string{"records", "orders", "--save", "new.jsonl"}, write, 2, "app.db is read-only"},
+		"a removal":             {sweep, `rm "$DB" && ` + serve, 2, refusal},
+		"--setup":               {append(sweep[:4:4], "--setup", write), serve, 2, refusal},
+		"a single run":          {[]string{"--input", "orders=orders.jsonl"}, write + " && " + serve, 8, refusal},
+		"init":                  {[]string{"init"}, write + " && " + serve, 0, refusal},
+		"records":               {[]string{"records", "orders", "--save", "new.jsonl"}, write + " && echo 1 | " + commandtest.Kcat(t) + " -P -t orders -b {brokers}", 2, refusal},
 	} {
 		for _, where := range []string{"in the folder", "with a log", "elsewhere"} {
-			if where == "elsewhere" && name == "init" {
-				continue // a variable with such a file keeps it from starting the program
-			}
 			t.Run(name+"/"+where, func(t *testing.T) {
 				t.Parallel()
 				dir := confinedFolder(t)
@@ -306,16 +304,18 @@ func TestConfineSQLite(t *testing.T) {
 				} else {
 					query(create)
 				}
-				command := slices.Concat([]string{"env", "-C", dir, "./fencepost"}, c.command, []string{"--", "sh", "-c", c.script})
-				if name != "init" {
-					command = slices.Insert(command, 3, "DB="+file)
+				code, stdout, stderr := runToEnd(t, slices.Concat([]string{"env", "-C", dir, "DB=" + file, "./fencepost"}, c.command, []string{"--", "sh", "-c", c.script})...)
+				wantCode := 0
+				if where == "elsewhere" {
+					wantMatches(t, stdout+stderr, c.want)
+					wantCode = c.code
+				} else if strings.Contains(stdout+stderr, "refused") {
+					t.Errorf("the run cannot use its copy:\n%s%s", stderr, stdout)
 				}
-				code, stdout, stderr := runToEnd(t, command...)
-				wantMatches(t, stdout+stderr, c.want)
 				if strings.Contains(stdout+stderr, "filters them out") {
 					t.Errorf("a program that has crashed is said to filter its input:\n%s%s", stderr, stdout)
 				}
-				if got := query("select cents from prices"); code != c.code || got != "437" {
+				if got := query("select cents from prices"); code != wantCode || got != "437" {
 					t.Errorf("exit code %d, and the rows %q:\n%s%s", code, got, stderr, stdout)
 				}
 			})
@@ -468,7 +468,7 @@ func TestConfineInit(t *testing.T) {
 		}
 		for command, starts := range map[string]bool{"init": false, "init --confine=false": true} {
 			dir := projectWith(t, "")
-			output, _ := inProject(t, dir, append(strings.Fields(command), "--", "sh", "-c", "true && "+sudo)...)
+			output, _ := inProject(t, dir, append(strings.Fields(command), "--may-write", ".", "--", "sh", "-c", "true && "+sudo)...)
 			if _, err := os.Stat(filepath.Join(dir, "started")); (err == nil) != starts || !starts && !strings.Contains(output, "--confine=false") {
 				t.Errorf("%s: got %v:\n%s", command, err, output)
 			}
@@ -490,7 +490,7 @@ func TestConfineIsNotPossible(t *testing.T) {
 	t.Parallel()
 	for _, command := range []string{"sweep", "init", "records orders --save new.jsonl", "--dependency API=stub"} {
 		dir := projectWith(t, "")
-		inProject(t, dir, "--confine", "--", "sh", "-c", `"$0" `+command+` -- touch started >said 2>&1; echo "code $?" >>said`, commandtest.Path(t))
+		inProject(t, dir, "--confine", "--may-write", ".", "--", "sh", "-c", `"$0" `+command+` --may-write . -- touch started >said 2>&1; echo "code $?" >>said`, commandtest.Path(t))
 		wantMatches(t, readFile(t, filepath.Join(dir, "said")), `seccomp listener already.*--confine=false.*FENCEPOST_CONFINE=false.*\n(?s:.*)code 2`)
 		if _, err := os.Stat(filepath.Join(dir, "started")); err == nil {
 			t.Errorf("%s has started the program", command)

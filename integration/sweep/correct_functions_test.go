@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/fencepostmq/fencepost/virtual"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -19,7 +19,7 @@ import (
 
 // sweepProducer sweeps a function in virtual time. expect is its promise, and allowed has the values of SweepAllow.
 func sweepProducer(t *testing.T, produce func(context.Context, *kgo.Client) error, expect string, allowed []string, options ...kgo.Opt) {
-	virtual.Sweep(t, func(ctx context.Context, b *fencepost.Broker) error {
+	virtual.Sweep(t, func(ctx context.Context, b *kafkatest.Broker) error {
 		usual := []kgo.Opt{kgo.SeedBrokers(b.Addr()), kgo.Dialer(b.Dial), kgo.AlwaysRetryEOF(), kgo.DefaultProduceTopic("orders")}
 		client, err := kgo.NewClient(append(usual, options...)...)
 		if err != nil {
@@ -27,7 +27,7 @@ func sweepProducer(t *testing.T, produce func(context.Context, *kgo.Client) erro
 		}
 		defer client.Close()
 		return produce(ctx, client)
-	}, fencepost.SweepBroker(fencepost.Topic("orders", 1), fencepost.Topic("orders.DLT", 1), fencepost.Expect(expect)), fencepost.SweepAllow(allowed...))
+	}, kafkatest.SweepBroker(kafkatest.Topic("orders", 1), kafkatest.Topic("orders.DLT", 1), kafkatest.Expect(expect)), kafkatest.SweepAllow(allowed...))
 }
 
 // deliveryLimit makes a client give up during a long outage.

@@ -46,7 +46,7 @@ var correctPrograms = []struct {
 		wantServiceOutcomes(t, sweepService(t, nil, "queue", ""), 12, blockedAtBadRecords)
 	}},
 	{"totals", tier.EndToEnd, "it never commits, and sums all its input again after each start", func(t *testing.T) {
-		wantServiceOutcomes(t, sweepService(t, nil, "totals", ""), 10, map[string]cell.Outcome{resentCell: cell.Duplicated})
+		wantServiceOutcomes(t, sweepService(t, nil, "totals", ""), 11, map[string]cell.Outcome{resentCell: cell.Duplicated})
 	}},
 	{"stock", tier.EndToEnd, "the last order takes the last item, so one more order leaves none for it", func(t *testing.T) {
 		// Only a UUID varies, so a copy of a record with a new id is a valid order.
@@ -71,7 +71,7 @@ var correctPrograms = []struct {
 		sweepWhole(t, "prices", prices(t), withTables(t, "thresholds.sql"), "--expect=at-least-once")
 	}},
 	{"audit", tier.Full, "it is a producer that repeats the record of one topic after a timeout", func(t *testing.T) {
-		wantWholePass(t, sweepAudit(t, "--expect=audit=at-least-once"))
+		wantWholePass(t, sweepAudit(t, "--expect=audit=at-least-once", "--outage=25s")) // its other producer gives up only after five minutes
 	}},
 	{"loader", tier.Full, "it commits before its work, but starts from a position that it stores with its rows", func(t *testing.T) {
 		sweepWhole(t, "loader", "--input=orders="+ordersFile(t), withTables(t, "schema.sql", "loader.sql"), "--ignore=progress")
@@ -112,6 +112,9 @@ var correctPrograms = []struct {
 	{"review", tier.Full, "it sends a payment to a review if the risk service fails, a status that other orders have without faults", func(t *testing.T) {
 		sweepWhole(t, "review", append(reviewFlags(t), allowLateOrders, "--allow=cut=undecided", "--allow=503=undecided")...)
 	}},
+	{"checkout", tier.Full, "one of its POSTs is a query, one has no id, and one counts once by its key", func(t *testing.T) {
+		sweepWhole(t, "checkout", "--input=orders="+ordersFile(t), withTables(t, "schema.sql"), "--dependency=PAYMENTS_URL=stub", "--ignore=POST /risk/score")
+	}},
 	{"last-writer", tier.Full, "a column names the topic that has last changed its row, which a repeated write changes", func(t *testing.T) {
 		sweepWhole(t, "last-writer", append(lastWriterFlags(t), "--allow=pause=unproven", "--allow=input/before/lag/first-in-payments=unproven")...)
 	}},
@@ -127,6 +130,15 @@ var correctPrograms = []struct {
 	}},
 	{"lucky-view", tier.Full, "it needs each order before its payment, the input has no keys, and the runs without faults agree by chance", func(t *testing.T) {
 		sweepWhole(t, "lucky-view", append(keylessEvents(t), withTables(t, "related.sql"))...)
+	}},
+	{"status-row", tier.Full, "a row counts its work since its start, which looks like a total that a restart has lost", func(t *testing.T) {
+		sweepWhole(t, "status-row", bookings(t), withTables(t, "bystanders.sql"), "--ignore=worker_status.handled")
+	}},
+	{"by-offset", tier.Full, "the key of its rows is their partition and offset, which a bad record shifts", func(t *testing.T) {
+		sweepWhole(t, "by-offset", bookings(t), withTables(t, "bystanders.sql"), "--topic=orders:2")
+	}},
+	{"receipts", tier.Full, "its relay sends an equal record again if it could not mark the row as sent", func(t *testing.T) {
+		wantWholePass(t, sweepProcesses(t, []string{"intake", "receipts"}))
 	}},
 	{"steps", tier.Full, "it is in a group but never commits, reads several files in order, and polls a table", func(t *testing.T) {
 		sweepWhole(t, "steps", append(ordersAndPayments(t), "--in-order", withTables(t, "related.sql"))...)

@@ -3,8 +3,6 @@
 package sweep_test
 
 import (
-	"os"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -16,7 +14,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/verdict"
 )
 
-// TestDefaultProducers gives each client a whole sweep with its default timeouts.
+// TestDefaultProducers gives each client a whole sweep with its default timeouts. TestDefaultLoops waits until the clients give up.
 func TestDefaultProducers(t *testing.T) {
 	tier.Need(t, tier.Full)
 	t.Parallel()
@@ -29,7 +27,7 @@ func TestDefaultProducers(t *testing.T) {
 	for client, producer := range plainProducers {
 		t.Run(client, func(t *testing.T) {
 			t.Parallel()
-			flags := []string{"--topic", "orders"}
+			flags := []string{"--topic", "orders", "--outage", "25s"}
 			if client == "kafka-go" { // it has no idempotence
 				flags = append(flags, "--expect", "at-least-once")
 			}
@@ -54,7 +52,7 @@ func TestDefaultProducers(t *testing.T) {
 	}
 }
 
-// TestDefaultLoops has programs that send a record again after their client's default timeout, which is longer than the default outage.
+// TestDefaultLoops has programs that send a record again after their client's default timeout, which takes minutes.
 func TestDefaultLoops(t *testing.T) {
 	tier.Need(t, tier.Full)
 	t.Parallel()
@@ -64,16 +62,10 @@ func TestDefaultLoops(t *testing.T) {
 			producer := plainProducers[client]
 			program := append(producer.build(t, producer.safe), "resends")
 			r := sweepCommand(t, nil, []string{"--topic", "orders", "--only", "long-outage"}, program)
-			if !r.Passed() || r.TestWith == "" {
-				t.Fatalf("%d cells break, and the command is %q; want a pass with a command", r.Broken, r.TestWith)
+			if r.Broken != 1 || len(r.Untested) > 0 || !strings.Contains(string(r.Findings[0].Outcome), "duplicated") {
+				t.Errorf("%d cells break with %+v, and untested are %q; want one duplicate", r.Broken, r.Findings, r.Untested)
 			}
-			path := "PATH=" + filepath.Dir(commandtest.Path(t)) + ":" + os.Getenv("PATH")
-			p := commandtest.Start(t, []string{path}, "", "sh", "-c", r.TestWith)
-			<-p.Ended // it may take longer than Wait allows
-			if code := p.Wait(t); code != 1 {
-				t.Errorf("exit code %d, want 1", code)
-			}
-			t.Log(p.Find(t, &p.Stdout, `FAILED in .* 1 bug\n +Bug 1: .*duplicated.*`)[0])
+			t.Logf("in %.0f s", r.Seconds)
 		})
 	}
 }

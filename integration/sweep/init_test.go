@@ -40,10 +40,10 @@ func TestInitStartsNothing(t *testing.T) {
 	t.Parallel()
 	for dotEnv, want := range map[string]string{
 		"DATABASE_URL=postgres://app:s3cret@db.invalid/billing": "Another host may be production",
-		"DATABASE_URL=sqlite:///billing.db":                     "the runs get no copy",
+		"DATABASE_URL=sqlite:////billing.db":                    "the runs get no copy",
 	} {
 		dir := projectWith(t, dotEnv)
-		output, code := inProject(t, dir, "init", "--confine=false", "--", "touch", "started")
+		output, code := inProject(t, dir, "init", "--confine=false", "--may-write", ".", "--", "touch", "started")
 		if _, err := os.Stat(filepath.Join(dir, "started")); err == nil || code != 0 || !strings.Contains(output, want) || strings.Contains(output, "s3cret") {
 			t.Errorf("want %q and no start; got exit code %d, %v:\n%s", want, code, err, output)
 		}
@@ -87,6 +87,19 @@ func TestDependencyInit(t *testing.T) {
 	wantRows(t, database, "0")
 }
 
+// TestDependencyInitFromShell has two databases of one server in the shell. Only its connection at the start shows which is the program's.
+func TestDependencyInitFromShell(t *testing.T) {
+	program, psql := service(t, "sql-inbox", "")[1], servertest.Find(t, "psql", "postgresql-client")
+	t.Parallel()
+	env := []string{"DATABASE_URL=" + newBilling(t, postgres.Get(t)), "PROD_DATABASE_URL=" + newBilling(t, postgres.Get(t))}
+	dir, script := t.TempDir(), commandtest.WriteFile(t, "start", psql+` "$DATABASE_URL" -c 'select 1' && exec `+program+" sql-inbox")
+	output, _ := inShell(t, dir, env, "fencepost init -- sh "+script)
+	wantMatches(t, output, `\n +- DATABASE_URL  # each run gets a copy`, `\nREADY: .* reads orders`)
+	if scenario := readFile(t, filepath.Join(dir, "fencepost.yaml")); strings.Contains(scenario, "PROD") {
+		t.Errorf("the file is:\n%s", scenario)
+	}
+}
+
 func TestDependencyPasswordWithAt(t *testing.T) {
 	t.Parallel()
 	pg := servertest.StartPostgres(t) // each other sweep at the shared server would warn of the new role
@@ -112,7 +125,7 @@ func TestDependencyPasswordFile(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			env := []string{"PGPASSFILE=" + commandtest.WriteFile(t, "pgpass", "*:*:*:shop:"+c.inFile), "DATABASE_PASSWORD=" + c.inShell}
-			output, _ := inShell(t, t.TempDir(), env, "fencepost sweep --list --dependency DATABASE_URL=postgres://shop@127.0.0.1:"+pg.Port+"/shop -- touch started; test -e started && echo has started")
+			output, _ := inShell(t, t.TempDir(), env, "fencepost sweep --list --dependency DATABASE_URL=postgres://shop@127.0.0.1:"+pg.Port+"/shop --may-write . -- touch started; test -e started && echo has started")
 			if !strings.Contains(output, c.want) || strings.Contains(output, c.inShell) {
 				t.Errorf("want %q, and no password:\n%s", c.want, output)
 			}
@@ -150,18 +163,6 @@ func TestDependencyInitCompose(t *testing.T) {
 	wantRows(t, database, "0")
 }
 
-func TestChangedSQLite(t *testing.T) {
-	sqlite := servertest.Find(t, "sqlite3", "sqlite3")
-	t.Parallel()
-	script := commandtest.WriteFile(t, "start", sqlite+" ledger 'insert into paid values (1)'") // no setting names the file
-	for _, command := range []string{"init", "records out --save out", "sweep --list"} {
-		dir := projectWith(t, "")
-		runToEnd(t, sqlite, filepath.Join(dir, "ledger"), "create table paid (cents)")
-		output, _ := inProject(t, dir, append(strings.Fields(command), "--confine=false", "--", "sh", script)...)
-		wantMatches(t, output, `SQLite has changed: file "ledger"`)
-	}
-}
-
 // TestInitContainer has a script in place of the engine. It logs the label that it is asked for, and the signals.
 func TestInitContainer(t *testing.T) {
 	program := service(t, "relay", "")[1]
@@ -176,8 +177,8 @@ esac`)
 		t.Fatal(err)
 	}
 	dir := projectWith(t, "QUEUE=localhost:9092")
-	output, _ := inProject(t, dir, "init", unconfined, "--", docker, "run", "--rm", "billing")
-	wantMatches(t, output, "-e QUEUE --rm billing", "give the container --network host", `\n +confine: false `, `\nREADY`)
+	output, _ := inProject(t, dir, "init", unconfined, "--may-write", ".", "--", docker, "run", "--rm", "billing")
+	wantMatches(t, output, "-e QUEUE --rm billing", "give the container --network host", `\n +confine: false `, `\n +may-write:\n +- "?\.`, `\nREADY`)
 	containers, _ := filepath.Glob(filepath.Join(dir, "label=*"))
 	if len(containers) < 2 {
 		t.Fatalf("got the containers %q, want one for each start", containers)

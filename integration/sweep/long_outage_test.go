@@ -61,18 +61,33 @@ func TestLongOutageIsOutlasted(t *testing.T) {
 	}
 }
 
-// TestLongOutageWithinTimeout has a client with its default limit of five minutes.
-func TestLongOutageWithinTimeout(t *testing.T) {
+// TestLongOutageAwaitsClient has a client that gives up after the time limit of its run, and a program that then hangs or ends.
+func TestLongOutageAwaitsClient(t *testing.T) {
+	t.Parallel()
+	for afterwards, want := range map[string]cell.Outcome{"exit 1": cell.ProgramFailed, "tail -f /dev/null": cell.Hung} {
+		t.Run(afterwards, func(t *testing.T) {
+			t.Parallel()
+			writer := commandtest.Writer(t, "confluent-kafka", "3", "each", "enable.idempotence=true", "delivery.timeout.ms=18000")
+			program := append([]string{"--", "sh", "-c", `"$@"; [ $FENCEPOST_CELL = none ] || ` + afterwards, "sh"}, writer...)
+			r, p := sweepProcess(t, nil, []string{"--only", "produce/before/long-outage", "--timeout", "15s"}, program)
+			wantCells(t, r, 1, want)
+			if len(r.Untested) > 0 || !strings.HasPrefix(r.Cells[0].Rule, "outage 6m0s ") || !strings.Contains(p.Stderr.String(), "waits until the client gives up, at most 6m") {
+				t.Errorf("the rule is %q, and untested are %q:\n%s", r.Cells[0].Rule, r.Untested, p.Stderr.String())
+			}
+		})
+	}
+}
+
+// TestLongOutageOfUser has a client with its default limit of five minutes.
+func TestLongOutageOfUser(t *testing.T) {
 	tier.Need(t, tier.Full)
 	t.Parallel()
 	program := append([]string{"--"}, commandtest.Writer(t, "confluent-kafka", "3", "each", "enable.idempotence=true")...)
-	for rule, flags := range map[string][]string{"outage 15s ": nil, "outage 35s ": {"--outage", "35s"}} {
-		r := sweepCommand(t, nil, append(flags, "--only", "long-outage", "--timeout", "30s"), program)
-		wantCells(t, r, 2, cell.ExactlyOnce)
-		namesSetting := func(u trial.Untried) bool { return strings.Contains(u.Why, "delivery.timeout.ms") }
-		if !slices.ContainsFunc(r.NotTried, namesSetting) || !strings.HasPrefix(r.Cells[0].Rule, rule) {
-			t.Errorf("the rule is %q, and not tried are %v", r.Cells[0].Rule, r.NotTried)
-		}
+	r := sweepCommand(t, nil, []string{"--outage", "35s", "--only", "long-outage", "--timeout", "30s"}, program)
+	wantCells(t, r, 2, cell.ExactlyOnce)
+	namesSetting := func(u trial.Untried) bool { return strings.Contains(u.Why, "delivery.timeout.ms") }
+	if !slices.ContainsFunc(r.NotTried, namesSetting) || !strings.HasPrefix(r.Cells[0].Rule, "outage 35s ") {
+		t.Errorf("the rule is %q, and not tried are %v", r.Cells[0].Rule, r.NotTried)
 	}
 }
 

@@ -47,7 +47,7 @@ func TestDependencyRedisOriginal(t *testing.T) {
 		"a module":                 {flags: sweep, firstCommand: useModule, want: "uses TINY.ONE" + lacks, code: 2},
 		"a module in a script":     {flags: "sweep --list", firstCommand: `EVAL "return redis.call('tiny.one')" 0`, want: "in a script" + lacks, code: 2},
 		"a module in a single run": {firstCommand: useModule, want: "uses TINY.ONE" + lacks, code: 2},
-		"commands":                 {flags: sweep + "--forbid teardown", commands: []string{"--setup", "--effects", "--teardown", "--disturb"}, want: "PASSED"},
+		"commands":                 {flags: sweep + "--forbid teardown --ignore REDIS_URL.of-commands", commands: []string{"--setup", "--effects", "--teardown", "--disturb"}, want: "PASSED"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			command := service(t, "redis-counter", "")
@@ -97,8 +97,8 @@ func TestDependencyRedisInit(t *testing.T) {
 	if err := os.Rename(ordersFile(t), filepath.Join(dir, "orders.jsonl")); err != nil {
 		t.Fatal(err)
 	}
-	// This cell counts a delivery twice, so it would fail if keys were compared.
-	if output, code := inProject(t, dir, "sweep", "--only", "REDIS_URL/after/cut/1", "--setup", "true"); code != 0 || strings.Contains(output, "WARNING") {
+	// This cell counts a delivery twice, so it would fail if init took the keys for outputs.
+	if output, code := inProject(t, dir, "sweep", "--only", "REDIS_URL/after/cut/1", "--setup", "true"); code != 3 || strings.Contains(output, "WARNING") {
 		t.Errorf("exit code %d:\n%s", code, output)
 	}
 }

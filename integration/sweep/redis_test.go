@@ -74,19 +74,31 @@ func TestDependencyRedis(t *testing.T) {
 	})
 	t.Run("a lease", func(t *testing.T) {
 		r := sweep(t, "redis-lease", "", "--only", "REDIS_URL/after/kill/1")
-		if wantPass(t, r); !slices.ContainsFunc(r.Notes, func(n note.Note) bool { return n.Name == note.Keys && strings.Contains(n.Text, "expire early") }) {
+		if wantPass(t, r); !slices.ContainsFunc(r.Notes, func(n note.Note) bool { return n.Name == note.Lease && strings.Contains(n.Text, "expire early") }) {
 			t.Errorf("the notes are %+v", r.Notes)
 		}
 	})
 	t.Run("keys beside tables", func(t *testing.T) {
 		r := sweep(t, "redis-counter", "", "--only", "REDIS_URL/after/cut/1")
-		if wantPass(t, r); !slices.ContainsFunc(r.Notes, func(n note.Note) bool { return n.Name == note.Keys && strings.Contains(n.Text, "deliveries") }) {
-			t.Errorf("the notes are %+v", r.Notes)
+		wantQuestion(t, r, result.Question{Ignore: []string{"REDIS_URL.deliveries"}, Copies: []string{"REDIS_URL"}}, `"deliveries:cem" is 5, and 4 without faults`)
+	})
+	t.Run("keys beside tables, with --ignore", func(t *testing.T) {
+		tier.Need(t, tier.Full)
+		wantPass(t, sweep(t, "redis-counter", "", "--only", "REDIS_URL/after/cut/1", "--ignore", "REDIS_URL.deliveries"))
+	})
+	t.Run("a time and a key that varies hide only themselves", func(t *testing.T) {
+		r := sweep(t, "redis-traces", "", "--only", "REDIS_URL/after/cut/1")
+		wantQuestion(t, r, result.Question{Ignore: []string{"REDIS_URL.totals"}, Copies: []string{"REDIS_URL"}}, "REDIS_URL.totals.cents")
+		if !slices.Equal(r.Varying, []string{"(table) REDIS_URL.samples"}) {
+			t.Errorf("the runs without faults disagree about %q", r.Varying)
 		}
 	})
 	t.Run("keys beside tables, with --copy", func(t *testing.T) {
 		tier.Need(t, tier.Full)
 		wantFinding(t, sweep(t, "redis-counter", "", "--only", "REDIS_URL/after/cut/1", "--copy", "REDIS_URL"), cell.WrongValue, "REDIS_URL.deliveries")
+	})
+	t.Run("a doubled counter beside a table", func(t *testing.T) {
+		wantFinding(t, sweep(t, "redis-counter", "", "--only", "offset_commit/before/kill/first", "--copy", "REDIS_URL"), cell.WrongValue, "REDIS_URL.deliveries")
 	})
 	t.Run("a mark before the work", func(t *testing.T) {
 		tier.Need(t, tier.Full)

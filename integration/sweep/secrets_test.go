@@ -41,9 +41,10 @@ func TestSecrets(t *testing.T) {
 	api := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
 	t.Cleanup(api.Close)
 	const password, token, hook = "tiger-lily", "tok-4711-0815", "Xq7wHookToken9"
-	const print = `echo "settings: $PGPASSWORD, $API_TOKEN, $PAYMENTS_URL, region $REGION"; `
+	const key, chatKey = "9fK2mQ7x" + "Lp41ZrT8wJ5v", "Vb6nR3yH" + "c8Gd2Wq0Ms7k" // only their shape gives them away
+	const print = `echo "settings: $PGPASSWORD, $API_TOKEN, $PAYMENTS_URL, region $REGION, $GH_PAT, $CHAT"; `
 	flags := []string{
-		"--input", "orders=" + ordersFile(t), "--env", "API_TOKEN=" + token, "--env", "REGION=north",
+		"--input", "orders=" + ordersFile(t), "--env", "API_TOKEN=" + token, "--env", "REGION=north", "--env", "CHAT=https://chat.invalid/" + chatKey,
 		"--dependency", "PAYMENTS_URL=" + api.URL + "/hooks/" + hook, "--calls", "POST /charges", "--only", "PAYMENTS_URL/after/kill", "--", "sh", "-c",
 	}
 	for name, c := range map[string]struct {
@@ -55,12 +56,12 @@ func TestSecrets(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			code, _, texts := sweepWithReports(t, []string{"PGPASSWORD=" + password}, append(slices.Clone(flags), c.line)...)
+			code, _, texts := sweepWithReports(t, []string{"PGPASSWORD=" + password, "GH_PAT=" + key}, append(slices.Clone(flags), c.line)...)
 			if code != c.code || !strings.Contains(texts["r.json"], "settings: ***, ***, http://") || !strings.Contains(texts["r.json"], "/hooks/***, region north") {
 				t.Errorf("exit code %d, and the report %s", code, texts["r.json"])
 			}
 			for where, text := range texts {
-				for _, secret := range []string{password, token, hook} {
+				for _, secret := range []string{password, token, hook, key, chatKey} {
 					if strings.Contains(text, secret) {
 						t.Errorf("%s has %s", where, secret)
 					}

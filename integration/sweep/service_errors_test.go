@@ -14,9 +14,9 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
 	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
+	"github.com/fencepostmq/fencepost/kafkatest"
 )
 
 // TestSweepErrors wants one error that says what is wrong, and nothing left behind.
@@ -40,13 +40,12 @@ func TestSweepErrors(t *testing.T) {
 		{"effects do not exist", ledger("--effects", "no-such-query"), "--effects ended with exit code 127"},
 		{"effects are elsewhere", ledger("--effects", "true"), "does --effects look where the program writes?"},
 		{"setup fails", ledger("--setup", "echo no server; exit 5"), "--setup ended with exit code 5:\n  no server"},
-		{"an aggregate", slices.Concat(input, service(t, "totals", "")), "if it holds updates of an aggregate, use --last totals"},
 		{"last names no output", slices.Concat(input, []string{"--last", "total"}, service(t, "txn", "")), `--last total: the program writes nothing there; it writes "invoices"`},
 		{"empty input", []string{"--input", "orders=" + commandtest.WriteFile(t, "empty", "\n"), "--", "true"}, "empty has no records"},
 		{"malformed input", []string{"--input", "orders=" + commandtest.WriteFile(t, "bad", "{\"id\": 1}\n{\"id\n"), "--input-key", "id", "--", "true"}, "bad:2: "},
 		{"no input file", []string{"--input", "orders=nowhere", "--", "true"}, "nowhere"},
 		{"input without a topic", []string{"--input", "orders.jsonl", "--", "true"}, "want TOPIC=FILE"},
-		{"one topic of a real cluster for all runs", ledger("--upstream", fencepost.RunT(t).Addr()), "orders-{run}"},
+		{"one topic of a real cluster for all runs", ledger("--upstream", kafkatest.RunT(t).Addr()), "orders-{run}"},
 		{"a note", with("--forbid", "block", "--", "true"), `--forbid "block" matches no cell`},
 		{"a variable", with("--env", "BROKERS", "--", "true"), `invalid --env "BROKERS": want NAME=VALUE`},
 		{"a template", with("--template", "nowhere.yaml", "--", "true"), "--template: "},
@@ -67,6 +66,16 @@ func TestSweepErrors(t *testing.T) {
 			}
 			checkNothingLeft(t, temp)
 		})
+	}
+}
+
+// TestAggregateWithoutFlag has runs that disagree with any number of partitions. Some of its sums are amounts of the input by chance.
+func TestAggregateWithoutFlag(t *testing.T) {
+	t.Parallel()
+	code, p := commandtest.Run(t, slices.Concat([]string{"sweep", "--input", "orders=" + ordersFile(t)}, service(t, "totals", ""))...)
+	text := p.Stderr.String()
+	if code != 2 || !strings.Contains(text, "again with one partition") || strings.Count(text, "if it holds updates of an aggregate, use --last totals") != 1 {
+		t.Errorf("exit code %d, want 2, a second attempt, and one error that names --last", code)
 	}
 }
 
@@ -98,7 +107,7 @@ func TestServiceInterrupted(t *testing.T) {
 			args := slices.Concat([]string{"sweep", "--setup", "touch {dir}/log; tail -f {dir}/log &", "--teardown", "echo {run} >>" + runs, "--report", junit}, flagsOf(t, "ledger"),
 				[]string{"--", "sh", "-c", `"$@"; true`, "sh"}, program)
 			p := commandtest.Start(t, []string{"TMPDIR=" + temp}, "", commandtest.Path(t), args...)
-			p.Find(t, &p.Stderr, `\[ 1/15\]`)
+			p.Find(t, &p.Stderr, `\[ 1/18\]`)
 			if code := p.Signal(t, s); code != 1 || !strings.Contains(p.Stderr.String(), "interrupted after") {
 				t.Errorf("exit code %d", code)
 			}
@@ -118,7 +127,8 @@ func TestServiceInterrupted(t *testing.T) {
 func TestSweepScenario(t *testing.T) {
 	t.Parallel()
 	dir := filepath.Dir(ordersFile(t))
-	scenario := fmt.Sprintf(`sweep:
+	scenario := fmt.Sprintf(`topics: [orders:1]
+sweep:
   command: [%q, ledger, "{dir}", not-idempotent]
   input: orders=orders.jsonl
   input-key: id

@@ -59,8 +59,8 @@ func (c pair) sweep(t *testing.T, bug string) (_ cell.Outcome, code int, report 
 func TestServiceThatStaysBroken(t *testing.T) {
 	tier.Need(t, tier.Full)
 	t.Parallel()
-	flags := append(dependencyFlags(t, nil, "payments"), "--forbid", "moved")
-	pair{"reconnect", "stays-broken", "PAYMENTS_URL/before/cut/1", flags, `moved: records that arrive after a fault is over still go to "orders.DLT"`, cell.ExactlyOnce}.check(t)
+	flags := append(dependencyFlags(t, nil, "payments"), "--forbid", "cut=undecided")
+	pair{"reconnect", "stays-broken", "PAYMENTS_URL/before/cut/1", flags, `still moved to "orders.DLT" after the fault was over`, cell.ExactlyOnce}.check(t)
 }
 
 func TestServiceWithFullBatches(t *testing.T) {

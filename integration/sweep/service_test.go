@@ -13,13 +13,13 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trace"
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
 	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
 	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
+	"github.com/fencepostmq/fencepost/kafkatest"
 )
 
 var buildService = sync.OnceValues(func() (string, error) {
@@ -89,6 +89,7 @@ func sweepService(t *testing.T, env []string, design, bug string, flags ...strin
 var (
 	disturb       = []string{"--disturb", "touch {dir}/down; sleep 2; rm {dir}/down"}
 	threeBrokers  = []string{"--brokers", "3"}
+	onePartition  = []string{"--topic", "orders:1"} // for a test that names the record after another
 	twoPartitions = []string{"--topic", "orders:2"}
 )
 
@@ -158,9 +159,9 @@ func TestServiceBugs(t *testing.T) {
 		{"relay", "", "produce/before/pause/first", nil, cell.Duplicated, "o-01", "the group's generation in the transaction"},
 		{"cooperative", "forgets-late", "fetch/after/handover/first", twoPartitions, cell.Lost, "", "partitions that are revoked now"},
 		{"timer", "does-not-flush", "produce/before/overtaken/first", nil, cell.Lost, "o-01", "only after the output is acknowledged"},
-		{"ledger", "commits-first", "offset_commit/after/ahead/first", nil, cell.Lost, "o-02", "only after the effect is stored"}, // at o-01, --effects still fails
+		{"ledger", "commits-first", "offset_commit/after/ahead/first", onePartition, cell.Lost, "o-02", "only after the effect is stored"}, // at o-01, --effects still fails
 		{"batch", "skips-the-rest", "input/before/tombstone/first", nil, cell.Lost, "o-02", "go on with the rest of the batch"},
-		{"batch", "skips-the-rest", "input/before/garbage/first", nil, cell.Lost, "o-11", "go on with the rest of the batch"},
+		{"batch", "skips-the-rest", "input/before/garbage/first", onePartition, cell.Lost, "o-11", "go on with the rest of the batch"},
 		{"token", "skips-without-token", "start/before/disturb/first", disturb, cell.Lost, "o-01", "do not commit past a record"},
 		{"forward", "retries-later", "produce/before/fatal/first", []string{"--ordered"}, cell.Reordered, "o-01", "hold the later records of its key back"},
 		{"reminder", "timers-in-memory", "offset_commit/after/kill/first", []string{"--wait", "5s"}, cell.Lost, "o-01", "only after the output is acknowledged"},
@@ -219,7 +220,7 @@ func TestRightServices(t *testing.T) {
 		cells        int
 		others       map[string]cell.Outcome // than exactly once
 	}{
-		{"an idempotent effect", "ledger", append(only("*", "aborted"), disturb...), 18, blockedAtBadRecords},
+		{"an idempotent effect", "ledger", append(only("*", "aborted"), disturb...), 21, blockedAtBadRecords},
 		{"a buffer", "buffer", only("rebalance", "sigterm"), 2, nil},
 		{"transactions", "txn", []string{"--topic", "orders:3"}, 31, blockedAndResent},
 		{"idempotence and a dead letter topic", "guarded", append(only("fatal", "outage", "disconnect", "crash", "move"), threeBrokers...), 8,
@@ -314,7 +315,7 @@ func TestServiceUpstream(t *testing.T) {
 	for bug, broken := range map[string]int{"": 0, "offsets-outside": 1} {
 		t.Run(bug, func(t *testing.T) {
 			t.Parallel()
-			upstream := []string{"--upstream", fencepost.RunT(t).Addr()}
+			upstream := []string{"--upstream", kafkatest.RunT(t).Addr()}
 			if kafka := os.Getenv("FENCEPOST_GATEWAY"); kafka != "" {
 				upstream = []string{"--upstream-config", filepath.Join(kafka, "plaintext.properties")}
 			}

@@ -25,10 +25,25 @@ func (b *Broker) AssignLeader(topic string, number, to int32) (err error) {
 			replicas[max(0, slices.Index(replicas, lead.Leader))] = to
 		}
 		next := *lead.Reassign(replicas, b.alive).Move(to)
-		next.Epoch = lead.Epoch + 1
+		next.Epoch, next.Reelections = lead.Epoch+1, 0
 		p.setLead(&next)
 	})
 	return err
+}
+
+// Reelect gives the leader of a partition a new epoch, so that a response can name it as the new leader (KIP-951). Only a producer
+// notices that: readers may keep the epoch that they know, and the batches in the log keep theirs.
+func (b *Broker) Reelect(topic string, number int32) {
+	p := b.topicByName(topic).partition(number)
+	if p == nil {
+		return
+	}
+	b.mu.RLock() // excludes changeLeaders
+	defer b.mu.RUnlock()
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.lead.Store(p.lead.Load().Reelect())
+	p.saveLeaderLocked()
 }
 
 // MoveAllCoordinators lets the next living replica coordinate each group and each transactional id, as far as there is one.

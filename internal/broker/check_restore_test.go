@@ -126,7 +126,7 @@ func describePartition(all map[string]string, p *partition) {
 	all[name] = fmt.Sprint(lead.Replicas, p.producers.Memories(), slices.Collect(p.producers.All()), p.producers.Positions(), p.txns.open, p.txns.markers)
 	all[name+" offsets"] = fmt.Sprint(p.log.Start(), p.log.End())
 	all[name+" records"] = fmt.Sprintf("%x %v", hash.Sum(nil), abortedWithBatches(p))
-	all[name+" leader"] = fmt.Sprint(lead.Leader, lead.Epoch, p.epochs)
+	all[name+" leader"] = fmt.Sprint(lead.Leader, lead.Epoch, lead.FirstEpoch(), p.epochs)
 	if p.topic.name == consumerOffsets { // a start appends the present offsets
 		all[name+" records"], all[name+" offsets"] = notCompared, notCompared
 	}

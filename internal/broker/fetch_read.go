@@ -108,7 +108,7 @@ func (f *fetchRead) checkReader(t *fetchTarget) *kerr.Error {
 		return kerr.NotLeaderForPartition
 	case epoch > lead.Epoch, replica >= 0 && epoch >= 0:
 		return kerr.UnknownLeaderEpoch
-	case epoch >= 0 && epoch < lead.Epoch:
+	case epoch >= 0 && epoch < lead.FirstEpoch():
 		return kerr.FencedLeaderEpoch
 	case replica >= 0:
 		return kerr.NotLeaderForPartition

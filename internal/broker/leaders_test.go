@@ -110,6 +110,17 @@ func TestProduceNotLeader(t *testing.T) {
 	want(t, "leader epoch", c[2].listOffset("a", 0, latestOffset).LeaderEpoch, 1)
 }
 
+func TestReelect(t *testing.T) {
+	b, c := startCluster(t)
+	b.Reelect("a", 0)
+	c[1].mustProduce("a", 0, nonidempotentBatch(1))
+	b.Reelect("a", 0)
+	b.SetAlive(3, false) // changes the replicas in sync, and not the leader
+	lead := b.topicByName("a").partition(0).lead.Load()
+	want(t, "leader, epoch and first epoch", []int32{lead.Leader, lead.Epoch, lead.FirstEpoch()}, []int32{1, 2, 0})
+	want(t, "epoch of the log", c[1].listOffset("a", 0, latestOffset).LeaderEpoch, 0)
+}
+
 // TestLeaderMovesDuringProduce appends a batch whose request was checked before the leader moved.
 func TestLeaderMovesDuringProduce(t *testing.T) {
 	b, _ := startCluster(t)

@@ -92,7 +92,7 @@ func checkListOffsets(node int32, p *partition, req *kmsg.ListOffsetsRequestTopi
 	case p == nil:
 		return kerr.UnknownTopicOrPartition
 	}
-	if err := checkLeaderEpoch(req.CurrentLeaderEpoch, p.lead.Load().Epoch); err != nil {
+	if err := checkLeaderEpoch(req.CurrentLeaderEpoch, p.lead.Load()); err != nil {
 		return err
 	}
 	return p.checkLeader(node)

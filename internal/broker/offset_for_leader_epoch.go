@@ -35,7 +35,8 @@ func epochEnd(node int32, p *partition, req *kmsg.OffsetForLeaderEpochRequestTop
 		resp.ErrorCode = kerr.UnknownTopicOrPartition.Code
 		return resp
 	}
-	err := checkLeaderEpoch(req.CurrentLeaderEpoch, p.lead.Load().Epoch)
+	lead := p.lead.Load()
+	err := checkLeaderEpoch(req.CurrentLeaderEpoch, lead)
 	if err == nil {
 		err = p.checkLeader(node)
 	}
@@ -47,6 +48,8 @@ func epochEnd(node int32, p *partition, req *kmsg.OffsetForLeaderEpochRequestTop
 		v := p.bounds()
 		if epoch, offset, ok := v.epochs.End(req.LeaderEpoch, v.start, v.end); ok {
 			resp.LeaderEpoch, resp.EndOffset = epoch, offset
+		} else if req.LeaderEpoch <= lead.Epoch { // the log has no entry for a reelection
+			resp.LeaderEpoch, resp.EndOffset = req.LeaderEpoch, v.end
 		}
 	}
 	return resp

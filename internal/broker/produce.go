@@ -66,7 +66,7 @@ func (b *Broker) produce(req *wire.Request, r *kmsg.ProduceRequest) wire.Reply {
 	}
 	failed := len(accepted) < partitions
 	if failed {
-		b.nameLeaders(req, resp)
+		b.NameLeaders(req, resp)
 	}
 	if req.Unreplicated {
 		return unreplicatedReply(r, resp)
@@ -98,8 +98,8 @@ func unreplicatedReply(r *kmsg.ProduceRequest, result *kmsg.ProduceResponse) wir
 	return wire.Reply{Result: result, Response: &response}
 }
 
-// nameLeaders adds the leaders of the partitions that the client has to send elsewhere (KIP-951).
-func (b *Broker) nameLeaders(req *wire.Request, resp *kmsg.ProduceResponse) {
+// NameLeaders adds the leaders of the partitions that the client has to send elsewhere (KIP-951).
+func (b *Broker) NameLeaders(req *wire.Request, resp *kmsg.ProduceResponse) {
 	endpoints := leaderEndpoints{conn: req.Conn}
 	for i := range resp.Topics {
 		t := &resp.Topics[i]

@@ -81,11 +81,11 @@ func (p *partition) restoreBatch(raw []byte) error {
 }
 
 func (p *partition) restoreLeader(s *saved.Leader) {
-	p.lead.Store(&cluster.Partition{Replicas: s.Replicas, ISR: []int32{}, Leader: s.Leader, Epoch: s.Epoch})
 	p.epochs = nil
 	for _, e := range s.Epochs {
 		p.epochs = append(p.epochs, cluster.EpochStart(e))
 	}
+	p.lead.Store(&cluster.Partition{Replicas: s.Replicas, ISR: []int32{}, Leader: s.Leader, Epoch: s.Epoch, Reelections: s.Epoch - p.epochs.Last()})
 }
 
 func (p *partition) restoreTrim(start int64) error {

@@ -124,7 +124,7 @@ func (s *shareRequest) acknowledge(k share.Key, all []share.Acknowledgement) *ap
 	case !s.settings.MayRenew && !share.Valid(all, share.Reject):
 		return errorf(kerr.InvalidRecordState, "Renewing acquisition locks is not enabled for the group.")
 	}
-	if err, text := s.b.shares.Acknowledge(s.member, k, p.lead.Load().Epoch, all, s.settings.LockDuration); err != nil {
+	if err, text := s.b.shares.Acknowledge(s.member, k, p.lead.Load().FirstEpoch(), all, s.settings.LockDuration); err != nil {
 		return errorf(err, "%s", text)
 	}
 	return nil

@@ -17,7 +17,7 @@ type shareLog struct {
 	settings *config.ShareSettings
 }
 
-func (l shareLog) LeaderEpoch() int32 { return l.p.lead.Load().Epoch }
+func (l shareLog) LeaderEpoch() int32 { return l.p.lead.Load().FirstEpoch() }
 
 func (l shareLog) StartOffset() int64 {
 	start, _ := l.p.offsets()

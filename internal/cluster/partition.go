@@ -23,6 +23,19 @@ type Partition struct {
 	Behind   Set     // the replicas that went down while the partition had another leader, and have not caught up
 	Leader   int32   // NoLeader if the partition is offline
 	Epoch    int32   // counts the changes of the leader
+
+	Reelections int32 // how many of the last epochs the leader has begun without losing the partition in between
+}
+
+// FirstEpoch returns the epoch in which the leader took over.
+func (p *Partition) FirstEpoch() int32 { return p.Epoch - p.Reelections }
+
+// Reelect returns the partition with the same leader in a new epoch.
+func (p *Partition) Reelect() *Partition {
+	next := *p
+	next.Epoch++
+	next.Reelections++
+	return &next
 }
 
 // An Unclean is the value of unclean.leader.election.enable. It says whether a replica that is behind can lead.
@@ -91,12 +104,12 @@ func (p *Partition) change(isr []int32, leader int32) *Partition {
 	if leader == p.Leader && slices.Equal(isr, p.ISR) {
 		return p
 	}
-	changed := &Partition{Replicas: p.Replicas, ISR: isr, Behind: p.Behind, Leader: leader, Epoch: p.Epoch}
+	changed := &Partition{Replicas: p.Replicas, ISR: isr, Behind: p.Behind, Leader: leader, Epoch: p.Epoch, Reelections: p.Reelections}
 	if leader != NoLeader {
 		changed.Behind = setOf(p.Replicas) &^ setOf(isr)
 	}
 	if leader != p.Leader {
-		changed.Epoch++
+		changed.Epoch, changed.Reelections = p.Epoch+1, 0
 	}
 	return changed
 }

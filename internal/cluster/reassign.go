@@ -11,8 +11,8 @@ func (p *Partition) Reassign(replicas []int32, alive Set) *Partition {
 	if next.Leader != NoLeader {
 		next.Behind = setOf(replicas) &^ setOf(next.ISR)
 	}
-	if next.Epoch = p.Epoch; next.Leader != p.Leader {
-		next.Epoch++
+	if next.Epoch, next.Reelections = p.Epoch, p.Reelections; next.Leader != p.Leader {
+		next.Epoch, next.Reelections = p.Epoch+1, 0
 	}
 	return next
 }

@@ -2,13 +2,13 @@ package datadir
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
-
-	"github.com/fencepostmq/fencepost/internal/ondisk"
 )
 
 // This file tells our files from those of the user, which may have names like ours, such as 20270105.log.
@@ -74,7 +74,7 @@ func isUnused(name string) bool {
 
 // checkFree returns an error if a new file of this name would replace one of the user.
 func checkFree(name string) error {
-	if ondisk.Exists(name) && !isUnused(name) {
+	if isTaken(name) && !isUnused(name) {
 		return fmt.Errorf("%s is not a file of fencepost: move it, or name another folder", name)
 	}
 	return nil
@@ -116,4 +116,10 @@ func (d *Dir) removeBefore(first int) {
 			}
 		}
 	}
+}
+
+// isTaken also counts a link without a target, and a file that cannot be examined.
+func isTaken(path string) bool {
+	_, err := os.Lstat(path)
+	return !errors.Is(err, fs.ErrNotExist)
 }

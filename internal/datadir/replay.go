@@ -7,8 +7,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-
-	"github.com/fencepostmq/fencepost/internal/ondisk"
 )
 
 // startOver is what always helps if files are damaged or missing.
@@ -44,12 +42,12 @@ func (d *Dir) Replay(apply func(entry []byte) error) error {
 	switch {
 	case len(snapshots) > 0:
 		d.end.first = slices.Max(snapshots)
-	case ondisk.Exists(firstLog) && len(logs) == 0 && !d.wasUsed():
+	case isTaken(firstLog) && len(logs) == 0 && !d.wasUsed():
 		d.end.isNew = true
 		if err := checkFree(firstLog); err != nil {
 			return err // startOver would be bad advice in a folder of the user
 		}
-	case ondisk.Exists(firstLog):
+	case isTaken(firstLog):
 	case len(logs) > 0:
 		d.end.first = logs[0] // its snapshot is missing or damaged
 	case d.wasUsed():

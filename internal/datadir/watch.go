@@ -8,8 +8,6 @@ import (
 	"io/fs"
 	"os"
 	"time"
-
-	"github.com/fencepostmq/fencepost/internal/ondisk"
 )
 
 // A deleted file that is open can still be written, so Append does not notice that the folder is gone.
@@ -45,11 +43,11 @@ func (d *Dir) goneFileLocked() string {
 	if isCut(d.file) {
 		return d.file.Name()
 	}
-	if name := d.name(d.first, snapshotSuffix); d.first > 1 && !ondisk.Exists(name) {
+	if name := d.name(d.first, snapshotSuffix); d.first > 1 && !isTaken(name) {
 		return name
 	}
 	for n := d.first; n < d.number; n++ {
-		if name := d.name(n, logSuffix); !ondisk.Exists(name) {
+		if name := d.name(n, logSuffix); !isTaken(name) {
 			return name
 		}
 	}

@@ -10,10 +10,11 @@ import (
 	"github.com/fencepostmq/fencepost/internal/verdict"
 )
 
-// A Selector is a value of --allow or --forbid: a pattern of cells, the name of an outcome or a note, or PATTERN=NAME.
+// A Selector is a value of --allow or --forbid: a pattern of cells, the name of an outcome or a note, PATTERN=NAME, or PATTERN=NAME:PLACE.
 type Selector struct {
 	Pattern string       // see Cell.Matches; without Outcome it may also be a name
 	Outcome cell.Outcome // or the name of a note; "" for any
+	Place   string       // the output or the dependency that a problem or a note is about; "" for any
 }
 
 // ParseSelector reads a selector whose name after = is one of some names. It does not check the pattern.
@@ -26,14 +27,35 @@ func ParseSelector(entry string, names []string) (Selector, error) {
 	if i < 0 {
 		return Selector{}, fmt.Errorf("%q: unknown outcome %q: want %s", entry, name, text.JoinOr(names))
 	}
-	return Selector{pattern, cell.Outcome(names[i])}, nil
+	return Selector{Pattern: pattern, Outcome: cell.Outcome(names[i])}, nil
+}
+
+// ParseWithPlace is ParseSelector for a selector that may end with a Place.
+func ParseWithPlace(entry string, names []string) (Selector, error) {
+	pattern, rest, _ := strings.Cut(entry, "=")
+	name, place, hasPlace := strings.Cut(rest, ":")
+	if !hasPlace || name == "" || place == "" {
+		return ParseSelector(entry, names)
+	}
+	s, err := ParseSelector(pattern+"="+name, names)
+	s.Place = place
+	return s, err
 }
 
 func (s Selector) String() string {
 	if s.Outcome == "" {
 		return s.Pattern
 	}
+	if s.Place != "" {
+		return s.Pattern + "=" + s.Outcome.Word() + ":" + s.Place
+	}
 	return s.Pattern + "=" + s.Outcome.Word()
+}
+
+// InAnyCell returns the selector for all cells.
+func (s Selector) InAnyCell() Selector {
+	s.Pattern = "*"
+	return s
 }
 
 // IsName reports whether a selector is only one of some names.
@@ -51,7 +73,9 @@ func (s Selector) Names(c cell.Cell, name cell.Outcome) bool {
 
 // Allows reports whether a selector covers an outcome of a cell.
 func Allows(all []Selector, c cell.Cell, o cell.Outcome) bool {
-	return slices.ContainsFunc(all, func(s Selector) bool { return s.Names(c, o) || s.Outcome == "" && c.Matches(s.Pattern) })
+	return slices.ContainsFunc(all, func(s Selector) bool {
+		return s.Place == "" && s.Names(c, o) || s.Outcome == "" && c.Matches(s.Pattern)
+	})
 }
 
 // AllowancesOf returns the allowances of a cell: its own, and those for the faults that it combines.
@@ -60,14 +84,14 @@ func AllowancesOf(c cell.Cell, allowed []Selector, skipped []string) []Selector 
 	all := slices.Clone(allowed)
 	for _, a := range allowed {
 		if MatchesPart(c, a.Pattern) || matchesFailedSend(c, a.Pattern) {
-			all = append(all, Selector{"*", a.Outcome})
+			all = append(all, a.InAnyCell())
 		}
 		if matchesUnknownTopic(c, a.Pattern) {
 			all = append(all, lossesAmong(a)...)
 		}
 	}
 	if slices.ContainsFunc(skipped, func(pattern string) bool { return matchesFailedSend(c, pattern) || matchesUnknownTopic(c, pattern) }) {
-		all = append(all, Selector{"*", cell.Missing}, Selector{"*", cell.Lost})
+		all = append(all, Selector{Pattern: "*", Outcome: cell.Missing}, Selector{Pattern: "*", Outcome: cell.Lost})
 	}
 	return all
 }
@@ -85,7 +109,7 @@ func matchesUnknownTopic(c cell.Cell, pattern string) bool {
 func lossesAmong(s Selector) (all []Selector) {
 	for _, loss := range []cell.Outcome{cell.Missing, cell.Lost, cell.WrongCount, cell.Undecided} {
 		if s.Outcome == "" || s.Outcome == loss {
-			all = append(all, Selector{"*", loss})
+			all = append(all, Selector{"*", loss, s.Place})
 		}
 	}
 	return all

@@ -29,7 +29,7 @@ type Lengths struct {
 	DefaultOutage time.Duration
 }
 
-// OutageWithin returns the default length of a long outage in real time. It leaves the program half of the time limit of its run.
+// OutageWithin returns the length of a long outage in real time that does not wait for the client. It leaves the program half of the time limit of its run.
 func OutageWithin(timeout time.Duration) time.Duration {
 	return min(RealOutage, timeout/2)
 }

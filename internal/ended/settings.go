@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/lists"
@@ -12,17 +13,15 @@ import (
 	"github.com/fencepostmq/fencepost/internal/verdict"
 )
 
-// Settings are what the options of a sweep in a Go test have set. Option is kafkatest.Option, which this package cannot import.
+// Settings are cell.Settings with their rules.
 type Settings[Option any] struct {
-	Only, Skip []string // patterns, see Cell.Matches
-	Allow      []string // see Selector
-	MayChange  []string // in a real cluster
-	Lengths
-	Broker []Option
+	cell.Settings[Option]
+	DefaultOutage time.Duration
+}
 
-	RealTime   bool
-	AtOnce     int // runs in real time; 0 for all
-	NoForcedGC bool
+// Lengths returns how long the faults last.
+func (s *Settings[Option]) Lengths() Lengths {
+	return Lengths{Delay: s.Delay, Outage: s.Outage, DefaultOutage: s.DefaultOutage}
 }
 
 // Check returns an error for an invalid option in the sweep of a function.

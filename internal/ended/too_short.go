@@ -28,6 +28,27 @@ const (
 	outageMargin = time.Minute
 )
 
+// outageFor returns the length of an outage in which a client with its default settings gives up, unless it never does.
+func outageFor(client verdict.Library) time.Duration {
+	return cmp.Or(max(0, client.GivesUpAfter), longestDeliveryLimit) + outageMargin
+}
+
+// A Producer is a client that writes to a topic.
+type Producer struct {
+	Library      verdict.Library
+	IsIdempotent bool
+}
+
+// UntilGivenUp returns the length of an outage in which each producer gives up that ever does, and the library that needs it. It is 0 if none does.
+func UntilGivenUp(all []Producer) (length time.Duration, slowest verdict.Library) {
+	for _, p := range all {
+		if !p.Library.RetriesForEver(p.IsIdempotent) && outageFor(p.Library) > length {
+			length, slowest = outageFor(p.Library), p.Library
+		}
+	}
+	return length, slowest
+}
+
 // NotGivenUp describes the long outage of a cell that a client has outlasted.
 func NotGivenUp(c cell.Cell, r *fault.Retrying) TooShort {
 	s := TooShort{What: "a send that the client gives up", Why: "it was still retrying when the outage ended"}
@@ -40,7 +61,7 @@ func NotGivenUp(c cell.Cell, r *fault.Retrying) TooShort {
 		s.Why += "; so many retries have ended the outage early, so raise its backoff, or send fewer or smaller records"
 	}
 	if !s.IsEndless && !r.HitLimit {
-		s.Needs = longerThan(lengthOf(c), cmp.Or(max(0, client.GivesUpAfter), longestDeliveryLimit)+outageMargin)
+		s.Needs = longerThan(lengthOf(c), outageFor(client))
 	}
 	switch {
 	case client.DeliveryLimit == "":

@@ -55,6 +55,14 @@ func metadataCells(topics []Topic) []cell.Cell {
 // LoseAction loses a batch that was acknowledged with acks=1.
 const LoseAction = "crash lose " + shortCrash
 
+// LoseCondition ends the conditions of a rule with LoseAction. The first batch of a topic may be from another producer, with acks=all.
+func LoseCondition(hasAcks1 bool) string {
+	if hasAcks1 {
+		return " acks=1"
+	}
+	return ""
+}
+
 // CanLose reports whether a program gets the cell with LoseAction. A single broker stands for a whole cluster there, so it needs
 // a producer that has the loss.
 func CanLose(w Workload, hasAcks1 bool) bool {
@@ -67,7 +75,8 @@ func loseCells(w Workload, topics []Topic, l Lengths) []cell.Cell {
 	if !CanLose(w, len(weak) > 0) {
 		return nil
 	}
-	return []cell.Cell{cell.New("produce", cell.After, cell.Lose, cell.First, "crash lose "+l.down(w)+" after produce"+onlyIn(weak)+" attempt=1")}
+	rule := "crash lose " + l.down(w) + " after produce" + onlyIn(weak) + " attempt=1" + LoseCondition(len(weak) > 0)
+	return []cell.Cell{cell.New("produce", cell.After, cell.Lose, cell.First, rule)}
 }
 
 // onlyIn returns the condition of a fault rule for some topics, because a program may also write to ignored ones.

@@ -26,6 +26,8 @@ type activeRule struct {
 	noResponse int // times that the rule should have fired, but there was no response to change
 	noRecords  int // matching fetches that the rule ignored, see Rule.needsRecords
 
+	noAcknowledgement int // matching requests that the rule ignored, see Rule.canNack
+
 	hold *hold     // the requests that the rule holds now, if Rule.Delay is UntilReleased
 	ends time.Time // for a rule with Rule.For that has fired, and see Exhaust
 
@@ -119,6 +121,9 @@ func (a *activeRule) fire(targets []target) *firedRule {
 	}
 	if a.rule.Action == Move {
 		f.setMoved(targets)
+	}
+	if a.rule.Action == Nack {
+		f.setNacked(targets)
 	}
 	return f
 }

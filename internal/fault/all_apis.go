@@ -20,7 +20,7 @@ func (p *parser) checkAllAPIs(t token) error {
 		want = "produce, or disconnect with for=DURATION"
 	case p.rule.Action == Lag:
 		want = "fetch, or delay DURATION"
-	case p.rule.Action == Hide:
+	case p.rule.Action == Hide, p.rule.Action == Nack:
 		want = "produce"
 	case p.rule.Lose:
 		return p.fail(t, "crash lose does not work with *", "produce, or crash without lose", "")
@@ -32,7 +32,7 @@ func (p *parser) checkAllAPIs(t token) error {
 
 // produceKeys are the conditions that need one API, because they are about batches and offsets. With AllAPIs, any other
 // condition matches the requests that have such a value.
-var produceKeys = []string{"attempt", "batch", "sequence", "offset"}
+var produceKeys = []string{"attempt", "batch", "acks", "sequence", "offset"}
 
 // checkKey returns an error if a condition cannot match requests of the rule's API. t is the key's token.
 func (p *parser) checkKey(t token, k *key) error {

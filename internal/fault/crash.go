@@ -1,10 +1,7 @@
 package fault
 
 import (
-	"cmp"
 	"context"
-	"errors"
-	"fmt"
 	"strconv"
 	"strings"
 	"time"
@@ -98,7 +95,7 @@ func (in *Injector) crashUnreplicated(ctx context.Context, req *wire.Request, f 
 // crashLeader crashes the broker of a request. A single broker also stands for the brokers that survive, so only that connection ends.
 // Otherwise the coordinator would fail, too, and a consumer would read its input again, which hides the loss.
 func (in *Injector) crashLeader(req *wire.Request, f *firedRule) {
-	if errors.Is(in.Cluster.CheckMove(), ErrOneBroker) {
+	if in.Cluster.HasOneBroker() {
 		req.Conn.Crash(f.firing())
 		return
 	}
@@ -111,13 +108,4 @@ func (r *Rule) firesAt() Phase {
 		return Before
 	}
 	return r.Phase
-}
-
-// loseError returns the error for a rule with the word lose, from that of Cluster.CheckMove. It is nil for a single broker, which stands
-// for a whole cluster.
-func loseError(err error) error {
-	if errors.Is(err, ErrOneBroker) {
-		return nil
-	}
-	return fmt.Errorf("crash lose is %w", cmp.Or(errors.Unwrap(err), err))
 }

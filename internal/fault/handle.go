@@ -86,8 +86,11 @@ func (in *Injector) injectBefore(ctx context.Context, req *wire.Request) wire.Re
 		in.crash(req, f)
 		reply.Action, reply.Reason = wire.Disconnect, wire.ReasonCrash
 	case Move:
-		in.move(f)
-		reply = in.injectAfter(ctx, req)
+		reply = in.moveBefore(ctx, req, f)
+	case Nack:
+		in.reelect(f)
+		reply = in.reject(ctx, req, f)
+		in.nameLeaders(req, reply.Response)
 	case Pause:
 		in.Pause(f.rule.Pause)
 		reply = in.injectAfter(ctx, req)
@@ -101,6 +104,7 @@ func (in *Injector) injectAfter(ctx context.Context, req *wire.Request) wire.Rep
 	reply := in.passOn(ctx, in.withoutLongPoll(req))
 	in.observe(After, req, reply.Result)
 	f := in.fire(After, req, reply)
+	in.forgetNacked(req, reply, f)
 	if f == nil {
 		return reply
 	}
@@ -132,7 +136,10 @@ func (in *Injector) injectAfter(ctx context.Context, req *wire.Request) wire.Rep
 	case Move:
 		if in.move(f) {
 			reply.Response = f.afterMove(req, reply.Response)
+			in.nameLeaders(req, reply.Response)
 		}
+	case Nack:
+		reply.Response = in.nackAfter(req, reply.Response, f)
 	}
 	reply.Fired = append(reply.Fired, f.firing())
 	return reply
@@ -200,6 +207,8 @@ func (in *Injector) fire(phase Phase, req *wire.Request, reply wire.Reply) *fire
 		case in.aim.misses(a, req), !a.check(targets):
 		case a.rule.needsRecords() && !returnsRecords(reply.Result):
 			a.noRecords++
+		case a.rule.Action == Nack && !a.rule.canNack(req, targets):
+			a.noAcknowledgement++
 		case first != nil:
 			a.preempted++
 		case !a.shouldFire():
@@ -228,16 +237,21 @@ func (in *Injector) targetsLocked(rules []*activeRule, req *wire.Request, result
 	if slices.ContainsFunc(rules, func(a *activeRule) bool { return len(a.rule.Offset) > 0 }) {
 		setOffsets(in.targets, req, result)
 	}
+	if result != nil && slices.ContainsFunc(rules, hasNackAction) {
+		in.markFirstStored(in.targets, req, result)
+	}
 	return in.targets
 }
 
 // KeepsFromBroker reports whether the broker does not handle what a rule fires on.
 func KeepsFromBroker(r Rule) bool {
-	return r.Phase == Before && slices.Contains([]Action{Drop, Disconnect, Error, Outage, Crash, Kill}, r.Action)
+	return r.Phase == Before && slices.Contains([]Action{Drop, Disconnect, Error, Nack, Move, Outage, Crash, Kill}, r.Action)
 }
 
 // changesResponse reports whether the rule needs a response to change.
-func (r *Rule) changesResponse() bool { return r.Action == Error && r.Phase == After }
+func (r *Rule) changesResponse() bool {
+	return r.Phase == After && (r.Action == Error || r.Action == Nack)
+}
 
 func hasResponse(req *wire.Request, reply wire.Reply) bool {
 	return reply.Response != nil && reply.Action == wire.Respond && !req.Conn.DropsResponses()

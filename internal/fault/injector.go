@@ -39,7 +39,7 @@ var (
 // An Injector applies fault rules to the requests that it passes to the next handler, and
 // to the responses. It is safe for concurrent use.
 type Injector struct {
-	// Cluster is needed for the actions crash and move. It has to be set before the first rule is added.
+	// Cluster is needed for the actions crash, move and nack. It has to be set before the first rule is added.
 	Cluster Cluster
 	// Kill is needed for the action kill, and has to be set like Cluster. It returns when the program is dead.
 	Kill func()
@@ -69,6 +69,7 @@ type Injector struct {
 	observers atomic.Pointer[ruleIndex]
 
 	unacknowledged unacknowledged // has its own lock
+	nacked         unacknowledged // the stored records whose acknowledgement the action Nack has dropped
 	sharedTally    Tally          // see SharedStatus
 
 	// mu guards the fields below. It is never held during a delay or while the next handler
@@ -85,10 +86,16 @@ type Injector struct {
 	changed          chan struct{} // closed when a rule fires or is removed; nil if nobody waits for that
 }
 
-// A Cluster has the brokers and leaders that rules with the actions crash and move change.
+// A Cluster has the brokers and leaders that rules with the actions crash, move and nack change.
 type Cluster interface {
 	// CheckMove returns why leaders and coordinators cannot move, nil if they can.
 	CheckMove() error
+	// HasOneBroker reports whether a leader or a coordinator can only take over from itself.
+	HasOneBroker() bool
+	// Reelect gives the leader of a partition a new epoch, which only producers notice. A real cluster ignores it.
+	Reelect(wire.TopicPartition)
+	// NameLeaders adds the leader of each partition that has the error NOT_LEADER_OR_FOLLOWER (KIP-951). A real cluster adds none.
+	NameLeaders(*wire.Request, *kmsg.ProduceResponse)
 	// CrashNode crashes a broker because a rule fired.
 	CrashNode(node int32, c cluster.Crash, cause wire.Firing)
 	// MoveLeaderOf lets another broker lead a partition, and reports whether one could.
@@ -118,17 +125,8 @@ func (in *Injector) add(r Rule, shared bool) (Rule, error) {
 	if err := in.checkProgram(r.Action); err != nil {
 		return Rule{}, fmt.Errorf("fault %q: %w", r, err)
 	}
-	if r.Action == Move || r.Lose {
-		err := ErrOneBroker
-		if in.Cluster != nil {
-			err = in.Cluster.CheckMove()
-		}
-		if err != nil && r.Lose {
-			err = loseError(err)
-		}
-		if err != nil {
-			return Rule{}, fmt.Errorf("fault %q: %w", r, err)
-		}
+	if err := in.checkCluster(&r); err != nil {
+		return Rule{}, fmt.Errorf("fault %q: %w", r, err)
 	}
 	in.mu.Lock()
 	defer in.mu.Unlock()
@@ -213,6 +211,7 @@ func (in *Injector) Clear() {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	in.removeLocked(func(*activeRule) bool { return true })
+	in.nacked.reset()
 }
 
 // Reset resets the counters and random numbers of all rules. They keep the requests that they hold. A lag ends, and can begin again.
@@ -220,6 +219,7 @@ func (in *Injector) Reset() {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	in.unacknowledged.reset()
+	in.nacked.reset()
 	in.tallySharedLocked()
 	requests := in.requestCounts()
 	for i, a := range in.rules {

@@ -38,6 +38,7 @@ const (
 	producerMatcher
 	attemptMatcher
 	batchMatcher
+	acksMatcher
 	sequenceMatcher
 	offsetMatcher
 	matcherCount
@@ -88,6 +89,11 @@ var matchers = [matcherCount]matcher{
 		key: "batch", phrase: "with batch",
 		names: func(r *Rule) []string { return r.Batch },
 		value: func(t *target) value { return value{name: t.batch, unknown: t.batch == ""} },
+	},
+	acksMatcher: {
+		key: "acks", phrase: "with acks",
+		names: func(r *Rule) []string { return r.Acks },
+		value: func(t *target) value { return value{name: t.acks, unknown: t.acks == ""} },
 	},
 	sequenceMatcher: {
 		key: "sequence", phrase: "with sequence",

@@ -1,7 +1,10 @@
 package fault
 
 import (
+	"cmp"
+	"context"
 	"errors"
+	"fmt"
 	"slices"
 
 	"github.com/fencepostmq/fencepost/internal/wire"
@@ -9,8 +12,26 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// ErrOneBroker is the error of a Cluster.CheckMove that has no broker to move to.
-var ErrOneBroker = errors.New("move needs a second broker, see --brokers")
+// errNoCluster is the error of an Injector that has no Cluster.
+var errNoCluster = errors.New("it needs the brokers of a cluster")
+
+// checkCluster returns why the cluster cannot do what a rule asks for, or nil.
+func (in *Injector) checkCluster(r *Rule) error {
+	if r.Action != Move && r.Action != Nack && !r.Lose {
+		return nil
+	}
+	if in.Cluster == nil {
+		return errNoCluster
+	}
+	err := in.Cluster.CheckMove()
+	switch {
+	case err == nil, r.Action == Nack: // without the hint, clients only retry later
+		return nil
+	case r.Lose:
+		return fmt.Errorf("crash lose is %w", cmp.Or(errors.Unwrap(err), err))
+	}
+	return err
+}
 
 // hasCoordinator reports whether requests of the rule's API go to a coordinator.
 func (r *Rule) hasCoordinator() bool {
@@ -32,6 +53,28 @@ func (in *Injector) move(f *firedRule) (moved bool) {
 		}
 	}
 	return moved
+}
+
+// moveBefore moves, and passes the request on to the old leader or coordinator. A single broker is the new one, too, and would
+// handle the request. So the rule returns the error in its place.
+func (in *Injector) moveBefore(ctx context.Context, req *wire.Request, f *firedRule) wire.Reply {
+	if !in.move(f) || !in.Cluster.HasOneBroker() {
+		return in.injectAfter(ctx, req)
+	}
+	f.code = kerr.NotLeaderForPartition.Code
+	if f.rule.hasCoordinator() {
+		f.code = kerr.NotCoordinator.Code
+	}
+	reply := in.reject(ctx, req, f)
+	in.nameLeaders(req, reply.Response)
+	return reply
+}
+
+// nameLeaders lets a producer retry at once, without a request for Metadata.
+func (in *Injector) nameLeaders(req *wire.Request, resp kmsg.Response) {
+	if produce, ok := resp.(*kmsg.ProduceResponse); ok {
+		in.Cluster.NameLeaders(req, produce)
+	}
 }
 
 // A coordinatorKey is the group or the transactional id that a coordinator is responsible for.

@@ -88,6 +88,8 @@ func (a *activeRule) nearMiss(seen int, requests []uint64) string {
 		return fmt.Sprintf("%d matched, but another rule fired first", a.preempted)
 	case a.matched == 0 && a.noRecords > 0:
 		return "matched " + countRequests(a.noRecords, api) + ", but none returned records"
+	case a.matched == 0 && a.noAcknowledgement > 0:
+		return "matched " + countRequests(a.noAcknowledgement, api) + ", but each had acks=0 or stored no new batch"
 	case a.matched == 0:
 		return a.mismatchText(max(seen, a.checked))
 	}

@@ -33,6 +33,7 @@ type outage struct {
 	partitions map[wire.TopicPartition]*leaderless
 	records    int       // in the batches that it has rejected
 	bytes      int64     // of those records
+	rejectedAt time.Time // the last of them
 	outlasted  *Retrying // nil unless a client has retried its batch after the outage
 }
 
@@ -160,6 +161,7 @@ func (o *outage) rejects(p *leaderless, b sentBatch, req *wire.Request) bool {
 	if !p.isOver {
 		o.records += len(b.records)
 		o.bytes += b.bytes
+		o.rejectedAt = time.Now()
 	}
 	return !p.isOver
 }
@@ -176,9 +178,9 @@ func (p *leaderless) repeatsRecord(b *sentBatch) bool {
 	return slices.ContainsFunc(b.records, func(hash uint64) bool { return p.records[hash] })
 }
 
-// outlastedBy returns the client that has retried its batch after the outage, or nil.
-func (o *outage) outlastedBy() *Retrying {
+// reaction returns the client that has retried its batch after the outage, or nil, and when the outage has last rejected a batch.
+func (o *outage) reaction() (outlasted *Retrying, rejectedAt time.Time) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	return o.outlasted
+	return o.outlasted, o.rejectedAt
 }

@@ -103,7 +103,7 @@ func (p *parser) fail(t token, problem, want, suggestion string) error {
 
 // actions parses everything before the phase.
 func (p *parser) actions() error {
-	if err := p.action("drop, disconnect, error CODE, outage DURATION, lag DURATION, hide, crash, move, kill, pause DURATION, throttle DURATION, delay DURATION, hold or observe"); err != nil {
+	if err := p.action("drop, disconnect, error CODE, nack, outage DURATION, lag DURATION, hide, crash, move, kill, pause DURATION, throttle DURATION, delay DURATION, hold or observe"); err != nil {
 		return err
 	}
 	for p.peek().kind == commaToken {
@@ -252,8 +252,8 @@ func (p *parser) api() error {
 	if p.rule.Action == Outage && !isProduce(p.rule.API) {
 		return p.fail(t, "outage has no effect on "+p.rule.api(), "produce, or error CODE with for=DURATION", "")
 	}
-	if p.rule.Action == Hide && !isProduce(p.rule.API) {
-		return p.fail(t, "hide has no effect on "+p.rule.api(), "produce", "")
+	if (p.rule.Action == Hide || p.rule.Action == Nack) && !isProduce(p.rule.API) {
+		return p.fail(t, p.rule.Action.String()+" has no effect on "+p.rule.api(), "produce", "")
 	}
 	return p.checkLagAPI(t)
 }

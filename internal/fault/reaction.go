@@ -14,6 +14,7 @@ type Reaction struct {
 	BeforeProduce    bool      // no Produce request had arrived by then
 	SentAgain        bool      // a retry of a batch has arrived since, or for another API a further request
 	Outlasted        *Retrying // nil unless a client has outlasted the rule's outage
+	RejectedAt       time.Time // when the rule's outage has last rejected a batch
 	AwaitsRefresh    bool      // the rule hides a topic, and no Metadata response has lacked it yet
 }
 
@@ -35,7 +36,7 @@ func (in *Injector) Reaction(nameOrRule string) (Reaction, error) {
 	r := a.reaction
 	r.AwaitsRefresh = a.hiding.Load() != nil
 	if o := a.outage.Load(); o != nil {
-		r.Outlasted = o.outlastedBy()
+		r.Outlasted, r.RejectedAt = o.reaction()
 	}
 	return r, nil
 }

@@ -96,6 +96,12 @@ func (u *unacknowledged) settle(sent map[wire.TopicPartition][]uint64, result km
 	}
 }
 
+func (u *unacknowledged) isEmpty() bool {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	return len(u.counts) == 0
+}
+
 func (u *unacknowledged) reset() {
 	u.mu.Lock()
 	defer u.mu.Unlock()

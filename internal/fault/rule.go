@@ -77,6 +77,9 @@ const (
 	Observe
 	// Hide lets the client's next Metadata response lack the topic of a Produce request, and provokes that Metadata request.
 	Hide
+	// Nack returns NOT_LEADER_OR_FOLLOWER for a batch, and names the same broker as the new leader. With After, it applies only
+	// to a batch that the broker has stored for the first time.
+	Nack
 )
 
 // These actions can come before another one.
@@ -85,7 +88,7 @@ const (
 	holdWord  = "hold"
 )
 
-var actionWords = []string{Drop: "drop", Disconnect: "disconnect", Error: "error", Throttle: "throttle", Crash: "crash", Move: "move", Kill: "kill", Pause: "pause", Outage: "outage", Lag: "lag", Observe: "observe", Hide: "hide"}
+var actionWords = []string{Drop: "drop", Disconnect: "disconnect", Error: "error", Throttle: "throttle", Crash: "crash", Move: "move", Kill: "kill", Pause: "pause", Outage: "outage", Lag: "lag", Observe: "observe", Hide: "hide", Nack: "nack"}
 
 // String returns the action as a rule spells it, "" for DelayOnly.
 func (a Action) String() string { return wordOrNumber(actionWords, int(a)) }
@@ -139,6 +142,7 @@ type Rule struct {
 	Producer  Ranges   // producer ids; -1 for none
 	Attempt   Ranges   // how often the batch was sent, counted from 1
 	Batch     []string // "new" or "retry"; a retry may have other bytes than the first attempt
+	Acks      []string // "0", "1" or "all"
 	Sequence  Ranges   // sequence numbers of the records in a batch
 	Offset    Ranges   // offsets of the records in a batch, or the offset that a Fetch reads from
 

@@ -47,6 +47,7 @@ var keys = []key{
 	numbersKey("producer", func(r *Rule) *Ranges { return &r.Producer }, Range{-1, math.MaxInt64}, needsProducer),
 	numbersKey("attempt", func(r *Rule) *Ranges { return &r.Attempt }, Range{1, math.MaxInt32}, needsBatches),
 	namesKey("batch", func(r *Rule) *[]string { return &r.Batch }, checkBatch, needsBatches),
+	namesKey("acks", func(r *Rule) *[]string { return &r.Acks }, checkAcks, needsBatches),
 	numbersKey("sequence", func(r *Rule) *Ranges { return &r.Sequence }, Range{0, math.MaxInt32}, needsBatches),
 	numbersKey("offset", func(r *Rule) *Ranges { return &r.Offset }, Range{0, math.MaxInt64}, needsOffsets),
 	countKey("nth", func(r *Rule) *int { return &r.Nth }),
@@ -96,6 +97,13 @@ func namesKey(name string, field func(*Rule) *[]string, check func(string) error
 			return strings.Join(words, ",")
 		},
 	}
+}
+
+func checkAcks(word string) error {
+	if word != "0" && word != "1" && word != acksAll {
+		return &valueError{"invalid acks " + strconv.Quote(word), "0, 1 or all", map[string]string{"-1": acksAll}[word]}
+	}
+	return nil
 }
 
 // checkTopic rejects what cannot be the name of a topic, because the rule would never fire.

@@ -13,7 +13,7 @@ func Replaces(own, shared Rule) bool {
 	if shared.IsObserver() { // it disturbs no other rule, but a name or a text must mean one rule
 		return own.String() == shared.String() || own.Name != "" && own.Name == shared.Name
 	}
-	return !own.IsObserver() // the shared fault would fire in place of the test's own
+	return !own.IsObserver() && mayHitSameRequest(&own, &shared) // the shared fault could fire in place of the test's own
 }
 
 // A Tally has the most telling status of each shared fault in all tests, for at most MaxRules rules. The zero value is empty.
@@ -73,6 +73,21 @@ func (in *Injector) Unshare() {
 	defer in.mu.Unlock()
 	in.removeLocked(func(a *activeRule) bool { return a.shared })
 }
+
+// UnshareFor removes the shared rules that a test's own rule would replace. It is for a fault that is no rule.
+func (in *Injector) UnshareFor(own Rule) {
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	in.removeReplacedLocked(own)
+}
+
+// HasSharedFault reports whether a shared rule is in force that is no observer.
+func (in *Injector) HasSharedFault() bool {
+	return len(in.statusWhere(func(a *activeRule) bool { return a.shared && !a.rule.IsObserver() })) > 0
+}
+
+// OwnStatus is Status without observers and shared rules.
+func (in *Injector) OwnStatus() []Status { return in.statusWhere((*activeRule).isOwnFault) }
 
 // SharedStatus returns the most telling status of each fault that Share has added, also if it was removed or reset since.
 func (in *Injector) SharedStatus() []Status {

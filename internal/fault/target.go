@@ -12,6 +12,10 @@ import (
 // unknown stands for a number that a target does not have.
 const unknown = math.MinInt64
 
+const acksAll = "all"
+
+var acksWords = map[int16]string{0: "0", 1: "1", wire.AcksAll: acksAll}
+
 // A target is the smallest part of a request that a rule can match: a batch of a
 // Produce request, a partition or topic of another request, or a whole request that
 // names neither.
@@ -25,9 +29,11 @@ type target struct {
 	producer      int64  // -1 for no producer id, or unknown
 	attempt       int64  // or unknown
 	batch         string // batchNew or batchRetry, "" if unknown
+	acks          string // of a Produce, as a rule spells it
 	firstSequence int64  // or unknown
 	records       int32  // at least 1
 	offsets       Range  // of the batch, or First == unknown. For a Fetch, the offset to read from.
+	isFirstStored bool   // the broker has just stored the batch, and no earlier attempt. It is set only for the action Nack
 
 	tag producer.Tag // of the broker
 }
@@ -40,6 +46,7 @@ func appendTargets(to []target, req *wire.Request, tag producer.Tag) []target {
 		firstSequence: unknown, records: 1, offsets: Range{unknown, unknown}, tag: tag,
 	}
 	if produce, ok := req.Body.(*kmsg.ProduceRequest); ok {
+		request.acks = acksWords[produce.Acks]
 		if produce.TransactionID != nil {
 			request.txn = *produce.TransactionID
 		}

@@ -5,7 +5,6 @@ package optional
 import (
 	"context"
 	"fmt"
-	"net"
 	"slices"
 	"strconv"
 	"strings"
@@ -27,7 +26,7 @@ type HTTP struct {
 
 // Start listens, and serves until stop is called.
 func (h HTTP) Start(started server.Broker) (stop func(context.Context), err error) {
-	l, err := net.Listen("tcp", h.Address)
+	l, err := listen("tcp", h.Address)
 	if err != nil {
 		return nil, &listener.ListenError{Address: h.Address, HTTP: true, Err: err}
 	}
@@ -37,13 +36,14 @@ func (h HTTP) Start(started server.Broker) (stop func(context.Context), err erro
 	tests := &testSeries{server: s, suite: newSuite(s)}
 	api := web.New(web.Options{
 		Journal: s.Journal, Faults: s.Faults, Seed: b.Seed(), Version: h.Version(), KafkaAddrs: s.Host.Addrs(), Log: s.Config.Log,
-		OnReset: b.Reset, OnScenario: tests.startScenario, Cluster: b, Finish: b.Finish, Connections: b.Connections, Rebalance: b.Rebalance,
-		HasPassword: passwordCheck(s.Config), SetUser: b.SetUser, RemoveUser: b.RemoveUser,
+		OnReset: b.Reset, OnScenario: tests.startScenario, Cluster: b, Finish: s.Finish, Connections: b.Connections, Rebalance: b.Rebalance,
+		HasPassword: passwordCheck(s.Config), IsSuperuser: superuserCheck(s.Config), SetUser: b.SetUser, RemoveUser: b.RemoveUser,
 		Advertise: b.Advertise, Advertises: s.Host.Advertises, Producers: s.Backend.Producers, Groups: b.Groups, Clients: b, Logs: b, TopicAdmin: s, Write: s.Write,
 		Schemas: schemas, RegistryURL: s.RegistryURL, Suite: tests.suite, DeleteGroup: s.Client.DeleteGroup, HasTopic: s.Backend.HasTopic,
 		Command: func() []string { return commandLine(s) },
 		Topics:  func() []web.Topic { return listTopics(s) },
 	})
+	s.SuiteSummary = tests.suite.Summary
 	s.Wire.Observe = api.Observe
 	stopServing := serve(api, l, s.Config.Log)
 	return func(ctx context.Context) {
@@ -78,6 +78,9 @@ func commandLine(s *server.Server) []string {
 				words = append(words, "--topic", fmt.Sprintf("%s:%d", name, partitions))
 			}
 		})
+	}
+	if s.Config.DropsAcks {
+		words, rules = append(words, "--drop-acks"), append(rules, s.Config.SharedRules()...)
 	}
 	for _, f := range s.Faults.Status() {
 		text := f.Rule.String()

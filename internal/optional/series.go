@@ -85,7 +85,10 @@ func (ts *testSeries) startScenario(ctx context.Context, step web.ScenarioStep, 
 	for topic, records := range c.Expected {
 		ts.server.Journal.Expect(topic, records)
 	}
-	return ts.server.AddRules(ts.suite.beginTest(step, &c, memory.Layout()))
+	if err := ts.server.ShareRules(ts.suite.beginTest(step, &c, memory.Layout())); err != nil {
+		return err
+	}
+	return ts.server.AddRules(c.Rules)
 }
 
 // nextTopics returns the topics that the broker has after the reset, given those of the scenario and those that it has now.

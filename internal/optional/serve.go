@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net"
 	"net/http"
+	"slices"
 
 	"github.com/fencepostmq/fencepost/internal/server"
 	"github.com/fencepostmq/fencepost/internal/web"
@@ -12,6 +13,9 @@ import (
 )
 
 // This file has what the HTTP servers of the page and of the registry share.
+
+// listen is a variable so that a test of the rules beyond loopback opens no port there.
+var listen = net.Listen
 
 // serve serves HTTP until stop is called.
 func serve(s *web.Server, l net.Listener, log *zap.Logger) (stop func(context.Context)) {
@@ -29,4 +33,13 @@ func passwordCheck(c *server.Config) func(user, password string) bool {
 		return nil
 	}
 	return c.Users.HasPassword
+}
+
+// superuserCheck returns the function that reports whether a user may do everything, nil if ACLs are off.
+func superuserCheck(c *server.Config) func(user string) bool {
+	if !c.Broker.Configs.HasAuthorizer() {
+		return nil
+	}
+	superusers := c.Broker.Configs.Superusers()
+	return func(user string) bool { return slices.Contains(superusers, "User:"+user) }
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/broker"
 	"github.com/fencepostmq/fencepost/internal/fault"
 	"github.com/fencepostmq/fencepost/internal/server"
+	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/fencepostmq/fencepost/internal/web"
 )
 
@@ -28,22 +29,30 @@ type suite struct {
 	mu sync.Mutex
 
 	// These are about the running test.
-	sources  map[string]ruleSource // by the text of a rule
-	defaults []fault.Rule          // the rules of the flags that none of its own has replaced
-	strict   bool
-	scope    string // of its scenario
+	sources map[string]ruleSource // by the text of a rule
+	hasOwn  bool                  // it has had a fault of its own or of its class
+	counts  *verdict.SuiteCounts  // of its last verdict
+	strict  bool
+	scope   string // of its scenario
 
 	// These are about all tests.
-	shared     fault.Tally     // of the rules from a class or the flags
-	undone     map[string]bool // the flags that a scenario has undone
-	unreported bool            // nobody has asked for the warnings since the last test
+	shared     fault.Tally         // of the rules from a class or the flags
+	undone     map[string]bool     // the flags that a scenario has undone
+	earlier    verdict.SuiteCounts // of the tests before the running one
+	unreported bool                // nobody has asked for the warnings since the last test
 }
 
 func newSuite(s *server.Server) *suite {
 	su := &suite{server: s, strict: s.Config.Criteria.Strict, scope: web.SuiteScope, undone: map[string]bool{}}
-	su.sources = sourcesOf(s.Config.Rules, fromFlags)
+	su.sources = sourcesOf(su.rulesOfFlags(), fromFlags)
 	return su
 }
+
+func (su *suite) rulesOfFlags() []fault.Rule {
+	return slices.Concat(su.server.Config.Rules, su.server.Config.SharedRules())
+}
+
+func isFault(r fault.Rule) bool { return !r.IsObserver() }
 
 func sourcesOf(rules []fault.Rule, source ruleSource) map[string]ruleSource {
 	sources := make(map[string]ruleSource)
@@ -53,7 +62,7 @@ func sourcesOf(rules []fault.Rule, source ruleSource) map[string]ruleSource {
 	return sources
 }
 
-// beginTest returns the rules of the next test. c has its scenario, and topics are those after the reset.
+// beginTest returns the rules that the next test shares with others. c has its scenario, and topics are those after the reset.
 func (su *suite) beginTest(step web.ScenarioStep, c *server.Config, topics []broker.Topic) []fault.Rule {
 	su.mu.Lock()
 	defer su.mu.Unlock()
@@ -61,24 +70,27 @@ func (su *suite) beginTest(step web.ScenarioStep, c *server.Config, topics []bro
 	if step.When != web.BeforeTest { // Spring starts the application of a test before that step
 		su.server.Usage.AnyRequest.Store(false)
 	}
-	su.sources, su.defaults, su.strict, su.scope = nil, nil, c.Criteria.Strict, step.Scope
+	su.earlier, su.counts = su.totalLocked(), nil
+	su.hasOwn, su.strict, su.scope = slices.ContainsFunc(c.Rules, isFault), c.Criteria.Strict, step.Scope
+	shared := su.rulesOfFlags()
 	if step.Scope == "" {
-		return c.Rules
+		shared = su.server.Config.SharedRules()
+	}
+	shared = slices.DeleteFunc(shared, func(rule fault.Rule) bool {
+		return slices.ContainsFunc(c.Rules, func(own fault.Rule) bool { return fault.Replaces(own, rule) })
+	})
+	su.sources = sourcesOf(shared, fromFlags)
+	if step.Scope == "" {
+		return shared
 	}
 	su.unreported = true
 	for _, flag := range undoneFlags(su.server.Config, c.Expected, topics) {
 		su.undone[flag] = true
 	}
-	for _, rule := range su.server.Config.Rules {
-		if !slices.ContainsFunc(c.Rules, func(own fault.Rule) bool { return fault.Replaces(own, rule) }) {
-			su.defaults = append(su.defaults, rule)
-		}
-	}
-	su.sources = sourcesOf(su.defaults, fromFlags)
 	if step.Scope == web.ClassScope {
 		maps.Copy(su.sources, sourcesOf(c.Rules, fromClass))
 	}
-	return slices.Concat(su.defaults, c.Rules)
+	return shared
 }
 
 // undoneFlags returns the flags of the start that do not hold with these expected numbers of records and these topics.
@@ -123,21 +135,41 @@ func (su *suite) recordRulesLocked() {
 	}
 }
 
-// BeforeOwnRule removes the default rules that the test's own rule replaces.
+// BeforeOwnRule forgets the shared rules that the test's own rule is about to replace.
 func (su *suite) BeforeOwnRule(own fault.Rule) {
 	su.mu.Lock()
 	defer su.mu.Unlock()
 	su.recordRulesLocked()
-	var kept []fault.Rule
-	for _, rule := range su.defaults {
-		if fault.Replaces(own, rule) {
-			su.server.Faults.Remove(rule.String()) //nolint:errcheck // the test may have removed it
-		} else {
-			kept = append(kept, rule)
-		}
-	}
-	su.defaults = kept
+	su.hasOwn = su.hasOwn || isFault(own)
 	delete(su.sources, own.String())
+}
+
+// Sharing has the rules of the flags. Those of a class are judged like a test's own, because its tests were written for them.
+func (su *suite) Sharing() verdict.Sharing {
+	su.mu.Lock()
+	defer su.mu.Unlock()
+	rules := slices.DeleteFunc(su.rulesOfFlags(), func(r fault.Rule) bool { return !isFault(r) || su.sources[r.String()] != fromFlags })
+	return server.SharingOf(rules, len(rules) > 0 && !su.hasOwn)
+}
+
+func (su *suite) Count(of *verdict.SuiteCounts) (isWholeSuite bool) {
+	su.mu.Lock()
+	defer su.mu.Unlock()
+	su.counts = of
+	if of == nil && !slices.ContainsFunc(su.server.Faults.Status(), su.isFaultOfFlagsLocked) {
+		su.counts = &verdict.SuiteCounts{TestsWithoutRule: 1}
+	}
+	return su.scope == web.SuiteScope
+}
+
+func (su *suite) isFaultOfFlagsLocked(s fault.Status) bool {
+	return isFault(s.Rule) && su.sources[s.Rule.String()] == fromFlags
+}
+
+func (su *suite) totalLocked() verdict.SuiteCounts {
+	total := su.earlier
+	total.Add(su.counts)
+	return total
 }
 
 func (su *suite) Unfired() []fault.Status {
@@ -188,7 +220,22 @@ func (su *suite) Warnings() (all []string) {
 	for _, flag := range slices.Sorted(maps.Keys(su.undone)) {
 		all = append(all, "the reset before a test undoes "+flag+": declare it in the topics of the test")
 	}
+	if total := su.totalLocked(); total.HasTestedNoRetry() {
+		all = append(all, total.String()+"\n"+verdict.NoRetry)
+	} else if total.Untested > 0 {
+		all = append(all, total.String())
+	}
 	return append(all, su.shared.Unfired()...)
+}
+
+// Summary returns the last line of the suite, or "" if its rules have hit no batch.
+func (su *suite) Summary() string {
+	su.mu.Lock()
+	defer su.mu.Unlock()
+	if total := su.totalLocked(); total.Hits > 0 {
+		return total.String()
+	}
+	return ""
 }
 
 // logWarnings logs the warnings unless a package has asked for them. Some test runners have no hook after their last test.

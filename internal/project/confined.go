@@ -55,6 +55,7 @@ func (p *Project) keepOutLocal(s setting, at realdata.Database) {
 		sentence += "; to let each run write there, add --may-connect " + text.ShellWord(address)
 	}
 	p.keepOut(sentence)
+	p.keptOut = text.AppendNew(p.keptOut, address)
 	p.suggestServer(address, "only if each run may write to the server of "+s.String())
 }
 

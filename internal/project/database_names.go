@@ -49,7 +49,9 @@ func (p *Project) namesOn(server parts) settings {
 	if slices.ContainsFunc(p.databases, func(c copied) bool { return c.Product != redis }) {
 		return nil // beside DATABASE_URL, a TEST_DB_NAME is not the program's database
 	}
-	names := lists.Filter(p.unused(), func(s setting) bool { return p.isNameWithoutServer(s) && server.mayHold(s) })
+	names := lists.Filter(p.unused(), func(s setting) bool {
+		return p.isNameWithoutServer(s) && server.mayHold(s) && p.belongsToProgram(s) // not PROD_DB_NAME of the shell
+	})
 	for _, s := range p.settings.all {
 		if other, ok := p.serverOf(s); ok && !strings.EqualFold(other.prefix, server.prefix) {
 			names = slices.DeleteFunc(names, other.mayHold)

@@ -5,14 +5,13 @@ import (
 	"fmt"
 	"net"
 	"net/url"
-	"os"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency/address"
-	"github.com/fencepostmq/fencepost/internal/sweep/dependency/originals"
 	"github.com/fencepostmq/fencepost/internal/sweep/guard/realdata"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
 	"github.com/fencepostmq/fencepost/internal/text"
@@ -58,7 +57,30 @@ func (all parts) isDatabase() bool {
 }
 
 func (p *Project) findDatabases() {
+	// Those of the project come first, because a variable of the shell may share the copy of one.
+	ofProject := func(s setting) bool {
+		return s.source != inEnvironment || !p.mayNameDatabase(s) || p.belongsToProgram(s)
+	}
+	p.addDatabases(lists.Filter(p.unused(), ofProject))
+	p.addDatabases(lists.Filter(p.unused(), func(s setting) bool { return !ofProject(s) }))
 	for _, s := range p.unused() {
+		if p.isNameWithoutServer(s) {
+			p.keepOut(s.String() + " names a database, but no setting names its server, so the runs get no copy")
+			p.suggest("dependency", "DATABASE_URL=URL", "the database of "+s.name+"; give the program {DATABASE_URL.host}, {DATABASE_URL.port} and {DATABASE_URL.database} with env")
+		}
+	}
+}
+
+// mayNameDatabase spares the search of the project's files for the many other variables of a shell.
+func (p *Project) mayNameDatabase(s setting) bool {
+	at, _ := realdata.Locate(s.value)
+	_, isPart := p.serverOf(s)
+	return at.Product != "" || isPart
+}
+
+// addDatabases adds the URLs among some settings, and then the servers whose parts are there.
+func (p *Project) addDatabases(candidates settings) {
+	for _, s := range candidates {
 		at, isLocated := realdata.Locate(s.value)
 		if isDatabaseFile(s) {
 			at, isLocated = realdata.Locate("sqlite:///app.db")
@@ -80,15 +102,9 @@ func (p *Project) findDatabases() {
 			p.suggest("env", s.name+"="+form, "the copy of each run, in the form that the program reads")
 		}
 	}
-	for _, s := range p.unused() {
+	for _, s := range candidates {
 		if all, ok := p.serverOf(s); ok && !p.isUsed[s.name] {
 			p.addParts(all)
-		}
-	}
-	for _, s := range p.unused() {
-		if p.isNameWithoutServer(s) {
-			p.keepOut(s.String() + " names a database, but no setting names its server, so the runs get no copy")
-			p.suggest("dependency", "DATABASE_URL=URL", "the database of "+s.name+"; give the program {DATABASE_URL.host}, {DATABASE_URL.port} and {DATABASE_URL.database} with env")
 		}
 	}
 }
@@ -109,28 +125,11 @@ func (p *Project) isNameWithoutServer(s setting) bool {
 	return !slices.ContainsFunc(p.databases, func(c copied) bool { return c.Name == s.value })
 }
 
-// isDatabaseFile reports whether a setting has the path of a database: by the header of SQLite, or by its extension.
-func isDatabaseFile(s setting) bool {
-	if info, err := os.Stat(s.value); err != nil || !info.Mode().IsRegular() {
-		return s.source != inEnvironment && originals.HasDatabaseExtension(s.value) && !hostName().MatchString(s.name) && !strings.Contains(s.name, "TOPIC")
-	}
-	return originals.HasSQLiteHeader(s.value) || s.source != inEnvironment && originals.HasDatabaseExtension(s.value)
-}
-
 // canCopy reports whether each run can get a copy of a database. Otherwise it says so.
 func (p *Project) canCopy(s setting, at realdata.Database) bool {
 	switch {
 	case at.IsFile:
-		p.Obstacles = append(p.Obstacles, s.String()+" names a database in a file, of which the runs get no copy: "+at.Recipe+
-			". Complete the commented lines in "+FileName+", and copy any rows that it needs with setup")
-		own := "{dir}/app.db"
-		if scheme, _, isURL := strings.Cut(s.value, ":"); isURL {
-			own = scheme + ":///" + own
-		}
-		if s.source != inCommand {
-			p.suggest("env", s.name+"="+own, "a file of its own for each run")
-		}
-		p.suggest("effects", "sqlite3 {dir}/app.db 'select * from orders'", "prints what the program has written")
+		p.addDatabaseFile(s)
 	case at.Recipe != "":
 		p.suggest("dependency", s.name+"=URL", "a database of "+at.Product+" for each run, which setup creates")
 		p.keepOut(s.String() + " names " + at.Product + ", of which the runs get no copy: " + at.Recipe)
@@ -160,6 +159,10 @@ func (p *Project) addURL(s setting, at realdata.Database) {
 		if p.settings.get(same).value != s.value || !p.isPassedOn(s) { // the sweep replaces each variable with the same URL
 			p.setVariable(s.name, inOwnForm(s.value, same, at), "the same database as "+same)
 		}
+		return
+	}
+	if !p.belongsToProgram(s) {
+		p.leaveURLAlone(s)
 		return
 	}
 	a, login := address.Split(address.FromKeywords(s.value)), p.partsOf(strings.TrimSuffix(s.name, "URL"))
@@ -262,7 +265,11 @@ func (p *Project) addParts(all parts) {
 	if login.user.name != "" {
 		u.User = url.User(login.user.value)
 	}
-	u.Scheme = cmp.Or(u.Scheme, p.schemeAt(host, port))
+	isProgramsServer := p.belongsToProgram(all.host) || p.belongsToProgram(all.port)
+	if u.Scheme == "" && isProgramsServer {
+		u.Scheme = p.schemeAt(host, port)
+	}
+	u.Scheme = cmp.Or(u.Scheme, "postgres")
 	at, _ := realdata.Locate(u.String())
 	if at.Product == redis { // the copy has all databases
 		if _, err := strconv.Atoi(login.name.value); err != nil {
@@ -284,6 +291,10 @@ func (p *Project) addParts(all parts) {
 		return
 	}
 	name := p.dependencyOf(at)
+	if name == "" && !isProgramsServer {
+		p.leavePartsAlone(all)
+		return
+	}
 	if name == "" {
 		name = p.inventName(cmp.Or(login.password.name, all.prefix))
 		p.addLogin(name, u.String(), at, from, login.password)

@@ -17,7 +17,7 @@ import (
 const FileName = "fencepost.yaml"
 
 // sweepKeys are the keys under sweep, in the order of the file.
-var sweepKeys = []string{"command", "input", "input-key", "service", "env-file", "dependency", "env", "template", "signal", "confine", "may-connect", "listen", "setup", "effects", "parallel", "instances"}
+var sweepKeys = []string{"command", "input", "input-key", "service", "env-file", "dependency", "env", "template", "signal", "confine", "may-connect", "may-write", "listen", "setup", "effects", "parallel", "instances"}
 
 // Write creates the scenario and the files that it names.
 func (p *Project) Write() error {
@@ -76,7 +76,7 @@ func (p *Project) Scenario() string {
 
 func (p *Project) writeKey(out *strings.Builder, indent, key string) {
 	all := lists.Filter(p.Choices, func(c Choice) bool { return c.Key == key })
-	isList := slices.Contains([]string{"topics", "input", "dependency", "env", "template", "may-connect"}, key)
+	isList := slices.Contains([]string{"topics", "input", "dependency", "env", "template", "may-connect", "may-write"}, key)
 	line := func(isExample bool, content string) {
 		out.WriteString(indent + map[bool]string{true: "# "}[isExample] + content + "\n")
 	}

@@ -81,7 +81,10 @@ var (
 
 // mayHaveSecret errs on the side of yes, because a template is committed.
 func (f textFile) mayHaveSecret() bool {
-	return login().MatchString(f.content) || slices.ContainsFunc(plainWord().FindAllString(f.content, -1), func(word string) bool {
+	if login().MatchString(f.content) || text.KeysIn(f.content) != nil {
+		return true
+	}
+	return slices.ContainsFunc(plainWord().FindAllString(f.content, -1), func(word string) bool {
 		return text.IsSecretName(strings.ToUpper(word)) || text.IsSecretField(word, "") || text.IsToken(word)
 	})
 }

@@ -31,12 +31,23 @@ func TestLocalServers(t *testing.T) {
 	}
 }
 
-// A program could not write to the file that its setting names.
 func TestConfinedDatabaseFile(t *testing.T) {
-	if _, err := read(t, map[string]string{".env": "DB=sqlite:///app.db"}, ""); err != nil {
-		t.Fatal(err)
-	}
-	if p, err := Read(t.Context(), Options{Command: []string{"./billing"}, Confines: true}); err != nil || p.Obstacles == nil {
-		t.Errorf("got no obstacle, and the error %v", err)
+	for value, want := range map[string]struct {
+		file      string
+		isOutside bool
+	}{
+		"sqlite:///shop.db": {file: "shop.db"}, "file:./dev.db?connection_limit=1": {file: "./dev.db"}, "store": {file: "store"},
+		"sqlite:////data/shop.db": {"app.db", true}, "jdbc:sqlite:/data/shop.db": {"app.db", true}, "jdbc:h2:file:~/shop": {"app.db", true},
+	} {
+		if _, err := read(t, map[string]string{".env": "DB=" + value, "store": "SQLite format 3\x00"}, ""); err != nil {
+			t.Fatal(err)
+		}
+		p, err := Read(t.Context(), Options{Command: []string{"./billing"}, Confines: true})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if p.Obstacles != nil || (p.Refused != nil) != want.isOutside || !strings.Contains(p.Scenario(), "sqlite3 "+want.file+" ") {
+			t.Errorf("%s: got the obstacles %q, the refusals %q, and:\n%s", value, p.Obstacles, p.Refused, p.Scenario())
+		}
 	}
 }

@@ -48,7 +48,12 @@ type Project struct {
 	databases  []copied
 	ports      int // that have a placeholder
 	opensPort  bool
+	keptOut    []string          // the addresses of the servers on loopback that the settings name, and that no run may reach
 	needed     []confine.Refusal // those of the last start that the program cannot do without
+
+	files          textFiles
+	shellDatabases []shellDatabase
+	reached        []string // the variables of those that the last start has tried to reach
 
 	commandList       []string // if not nil, the file has the command in this form, and not as a line for a shell
 	hasSkippedService bool     // see hasSettingsForHost
@@ -75,6 +80,7 @@ type Options struct {
 	NeedsVariables bool     // an existing scenario names OwnEnvFile
 	Confines       bool
 	MayConnect     []string
+	MayWrite       []string
 	Flags          []string // as they were typed
 }
 
@@ -112,7 +118,7 @@ func newProject(ctx context.Context, o Options, l learned) (*Project, error) {
 		return nil, fmt.Errorf("--env-file: %w", err)
 	}
 	p := &Project{
-		Program: spec.Program{Command: slices.Clone(o.Command), Confine: o.Confines, Listen: l.listen},
+		Program: spec.Program{Command: slices.Clone(o.Command), Confine: o.Confines, MayWrite: o.MayWrite, Listen: l.listen},
 		options: o, learned: l, envFile: cmp.Or(o.EnvFile, dotEnv),
 		isUsed: map[string]bool{}, passwords: map[string]string{}, templates: map[string]string{},
 	}
@@ -122,6 +128,7 @@ func newProject(ctx context.Context, o Options, l learned) (*Project, error) {
 	for _, g := range l.guesses {
 		p.settings.append(g.settings...)
 	}
+	p.files = p.textFiles(ctx)
 	p.moveHosts()
 	p.findNamers()
 	isSafe := p.checkHosts()
@@ -148,6 +155,9 @@ func newProject(ctx context.Context, o Options, l learned) (*Project, error) {
 	}
 	for _, address := range o.MayConnect {
 		p.Allow(address, "from --may-connect")
+	}
+	for _, path := range o.MayWrite {
+		p.choose("may-write", path, "from --may-write")
 	}
 	if l.listen != "" {
 		p.choose("listen", l.listen, "the program looks for Kafka there, which allows only one run at a time")
@@ -191,12 +201,30 @@ func (p *Project) setVariable(name, value, why string) {
 	p.choose("env", name+"="+value, why)
 }
 
-// chooseCommand comes last, because other choices put placeholders into the arguments.
-func (p *Project) chooseCommand(start *sweep.Start) {
+// secrets returns what the file must not have. start may be nil.
+func (p *Project) secrets(start *sweep.Start) *text.Redactor {
 	secrets := p.Program.Redactor().Names(p.Inputs...).Names(p.learned.topics...)
 	if start != nil {
 		secrets = secrets.Names(start.Names...)
 	}
+	return secrets
+}
+
+// hideSecrets is for the choices that repeat a value of the user, such as a URL with a key among its options.
+func (p *Project) hideSecrets(secrets *text.Redactor) {
+	for i, c := range p.Choices {
+		if c.Key != "env" && c.Key != "dependency" {
+			continue
+		}
+		p.Choices[i].Value = secrets.RedactCommand([]string{c.Value})[0]
+		if name, _, _ := strings.Cut(c.Value, "="); p.Choices[i].Value != c.Value && !c.IsExample {
+			p.Missing = append(p.Missing, fmt.Sprintf("%s under %s had a secret, which the file has as ***: remove that part, or pass the whole value with --%[2]s", name, c.Key))
+		}
+	}
+}
+
+// chooseCommand comes last, because other choices put placeholders into the arguments.
+func (p *Project) chooseCommand(secrets *text.Redactor) {
 	shown := secrets.RedactCommand(p.Program.Command)
 	if p.mustAvoidShell() && slices.Equal(shown, p.Program.Command) { // only a shell can fill in a secret
 		p.commandList = shown
@@ -287,7 +315,11 @@ func (p *Project) findAPIs() {
 
 // Learn adds what a start of the program has shown. start is nil if there was none.
 func (p *Project) Learn(start *sweep.Start) {
-	defer p.chooseCommand(start)
+	defer func() {
+		secrets := p.secrets(start)
+		p.hideSecrets(secrets)
+		p.chooseCommand(secrets)
+	}()
 	if start != nil {
 		p.learnRefusals(start)
 	}
@@ -357,7 +389,7 @@ func (p *Project) guessTopics(start *sweep.Start) {
 		p.suggest("listen", "127.0.0.1:9092", "if the address is in its code; that allows only one run at a time")
 	}
 	named := lists.Filter(p.unused(), func(s setting) bool {
-		return s.source != inEnvironment && strings.Contains(s.name, "TOPIC") && topicName().MatchString(s.value) && !isBoolean(s.value) && !naming.MayStayEmpty(s.value)
+		return s.source != inEnvironment && strings.Contains(s.name, "TOPIC") && topicName().MatchString(s.value) && !isBoolean(s.value) && mayBeInput(s)
 	})
 	if len(named) == 1 {
 		p.addInput(named[0].value, "a guess from "+named[0].String())
@@ -369,6 +401,9 @@ func (p *Project) guessTopics(start *sweep.Start) {
 	p.suggestInput()
 }
 
+// mayBeInput goes by both names, because DLQ_TOPIC=shop-rejects says only in the first what the topic is for.
+func mayBeInput(s setting) bool { return !naming.MayStayEmpty(s.value) && !naming.MayStayEmpty(s.name) }
+
 var topicName = text.Regexp(`^[A-Za-z][\w.-]{0,248}$`)
 
 func (p *Project) addInput(topic, why string) {
@@ -377,14 +412,8 @@ func (p *Project) addInput(topic, why string) {
 }
 
 func (p *Project) suggestInput() {
-	topic := "orders"
-	if len(p.Inputs) > 0 {
-		topic = p.Inputs[0]
-	} else if !slices.ContainsFunc(p.Choices, func(c Choice) bool { return c.Key == "input" }) {
+	if len(p.Inputs) == 0 && !slices.ContainsFunc(p.Choices, func(c Choice) bool { return c.Key == "input" }) {
 		p.suggest("input", "orders=orders.jsonl", "a topic that the program reads, and a file with its records")
 	}
 	p.suggest("input-key", "id", "if records need keys, the JSON field that has the key")
-	if p.learned.partitions[topic] < 2 {
-		p.suggest("topics", topic+":2", "two partitions add the cells in which one moves to a second instance")
-	}
 }

@@ -22,3 +22,16 @@ func TestSecretsOfTheCommand(t *testing.T) {
 		t.Errorf("want %s in:\n%s", want, p.Scenario())
 	}
 }
+
+func TestKeysStayOutOfTheFile(t *testing.T) {
+	const key = "9fK2mQ7x" + "Lp41ZrT8wJ5v"
+	const url = "postgres://app:s3cret@localhost/shop"
+	files := map[string]string{".env": "A=" + url + "\nB=postgresql://app:s3cret@localhost/shop?tenant=b" + key}
+	p := readConfined(t, files, Options{Command: []string{"./billing", "--chat=https://chat.invalid/hooks/c" + key, "d" + key, "--db=" + url + "2?tenant=e" + key}})
+	p.Learn(nil)
+	if got := p.Scenario(); strings.Contains(got, key) || !strings.Contains(got, "app:{A.password}@{A.host}:{A.port}/{A.database}?tenant=***") {
+		t.Errorf("the file is:\n%s", got)
+	}
+	wantSentence(t, p.Missing, "B under env had a secret")
+	wantSentence(t, p.Missing, "the command had a secret")
+}

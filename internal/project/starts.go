@@ -37,11 +37,12 @@ type learned struct {
 	guesses      []guess
 	ownPorts     []guess  // see guessPorts
 	tried        []string // the id of each guess so far
+	reached      []string // the variables of the shell whose databases the program has tried to reach
 }
 
 // Describe starts the program of a project that was just read, and returns the project with what that has shown.
 func Describe(ctx context.Context, p *Project, start Starter) (*Project, error) {
-	files := p.textFiles(ctx)
+	files := p.files
 	for n := 1; ; n++ {
 		s := p.try(start)
 		if ctx.Err() != nil {
@@ -105,7 +106,17 @@ func (p *Project) startWithFiles(start Starter) (*sweep.Start, error) {
 	for name := range p.templates {
 		program.Templates = append(program.Templates, filepath.Join(dir, name))
 	}
-	return start(program, p.withPartitions(p.learned.topics...))
+	decoys, env, err := p.takeDecoys()
+	defer decoys.release()
+	if err != nil {
+		return nil, err
+	}
+	program.Env = slices.Concat(program.Env, env)
+	s, err := start(program, p.withPartitions(p.learned.topics...))
+	if err == nil {
+		p.reached = decoys.reachedIn(s.Refused)
+	}
+	return s, err
 }
 
 // failuresOf returns why a program has not come to its input, each a sentence.
@@ -132,6 +143,10 @@ func failuresOf(s *sweep.Start, err error) []string {
 // learnFrom returns what the next start should have, and reports whether that is anything new. s may be nil.
 func (p *Project) learnFrom(s *sweep.Start, files textFiles) (next learned, isNew bool) {
 	next = p.learned
+	if p.reached != nil {
+		next.reached = slices.Concat(next.reached, p.reached)
+		return next, true
+	}
 	if p.dropWrongPorts(s, &next) {
 		return next, true
 	}
@@ -293,24 +308,25 @@ func (p *Project) Check(s *sweep.Start, err error) (failures []string, result st
 		return nil, "NOT READY: " + started + "has not read " + text.JoinSome(unread, maxListed, "other topic") + "."
 	}
 	reads := started + "reads " + text.JoinSome(s.Reads, maxListed, "other topic")
-	var refused []string
+	refused := slices.Clone(p.keptOut) // a program may call a server only for a record, and init sends none
 	for _, r := range s.Refused {
 		if r.Database != "" {
 			return nil, fmt.Sprintf("NOT READY: %s, but was refused %s at %s.", reads, r.Database, r.To)
 		}
 		if r.To.File == "" {
-			refused = append(refused, r.To.String())
+			refused = text.AppendNew(refused, r.To.String())
 		}
 	}
 	if !p.Program.Confine {
 		return nil, "READY: " + reads + ". It is not confined, so it may have reached other servers than those of its run."
 	}
+	if refused != nil {
+		return nil, fmt.Sprintf("NOT READY: %s, but no run may reach %s. If it needs that, complete the commented lines in %s; if not, run fencepost sweep.",
+			reads, text.JoinSome(refused, maxListed, "other server"), FileName)
+	}
 	result = "READY: " + reads + ", and has reached only the servers of its run"
 	if p.Program.MayConnect != nil {
 		result += " and of may-connect"
-	}
-	if refused != nil {
-		result += ". It was refused " + text.JoinSome(refused, maxListed, "other server")
 	}
 	return nil, result + "."
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/guard/confine"
+	"github.com/fencepostmq/fencepost/internal/sweep/guard/realdata"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/program/process"
 )
@@ -135,6 +136,10 @@ func TestCheck(t *testing.T) {
 		if _, got := p.Check(&s, nil); !strings.HasPrefix(strings.Replace(got, "started with fencepost.yaml, the program ", "", 1), want) {
 			t.Errorf("got %q, want %q", got, want)
 		}
+	}
+	p.keepOutLocal(setting{name: "PAYMENTS_URL"}, realdata.Database{Host: "127.0.0.1", Port: "8080"})
+	if _, got := p.Check(&sweep.Start{Reads: p.Inputs, HasConnected: true}, nil); !strings.HasPrefix(got, "NOT READY") || !strings.Contains(got, "127.0.0.1:8080") {
+		t.Errorf("got %q, want NOT READY for the server of a setting", got)
 	}
 	failures, _ := p.Check(nil, errors.New("no login"))
 	wantSentence(t, failures, "no login")

@@ -15,6 +15,10 @@ var migrations = []migration{
 
 	{key: "sweep.forbid", value: "any-block", to: "blocked"},
 
+	// The note about keys that differ is a finding now. Only the one about a lease is left.
+	{key: "sweep.forbid", value: "keys", to: "lease"},
+	{key: "sweep.allow", value: "keys", to: "lease"},
+
 	// Confinement and copies prevent what these were about.
 	{key: "sweep.confine-sockets"},
 	{key: "sweep.require-copy"}, // but see keepRequiredCopies
@@ -30,7 +34,7 @@ var migrations = []migration{
 //	{key: "sweep.old"}                               drops the key
 //	{key: "sweep.old", to: "sweep.new"}              renames it, within its mapping
 //	{key: "sweep.forbid", value: "old"}              drops the value, also from a list
-//	{key: "sweep.forbid", value: "old", to: "new"}   renames it
+//	{key: "sweep.forbid", value: "old", to: "new"}   renames it, also after =
 type migration struct{ key, value, to string }
 
 // migratedKey returns today's name of a key, or "" if the key is dropped.
@@ -65,14 +69,17 @@ func (d *decoder) migratedValue(key string, n ast.Node) ast.Node {
 func migratedScalar(key string, n ast.Node) ast.Node {
 	for _, m := range migrations {
 		value, _ := scalar(n)
-		if m.key != key || m.value == "" || m.value != value {
+		cells, isAfterCells := strings.CutSuffix(value, "="+m.value)
+		if m.key != key || m.value == "" || m.value != value && !isAfterCells {
 			continue
 		}
 		if m.to == "" {
 			return nil
 		}
 		renamed := n.GetToken().Clone()
-		renamed.Value = m.to
+		if renamed.Value = m.to; isAfterCells {
+			renamed.Value = cells + "=" + m.to
+		}
 		n = ast.String(renamed)
 	}
 	return n

@@ -64,6 +64,9 @@ func (s *store) replay(r saved.Request) error {
 // isRegistration reports whether a request adds a version to a subject. The path may begin with a context.
 func isRegistration(req *http.Request) bool {
 	parts := strings.Split(strings.Trim(req.URL.EscapedPath(), "/"), "/")
+	for i, part := range parts {
+		parts[i], _ = url.PathUnescape(part) // as the router does. EscapedPath is valid
+	}
 	if len(parts) > 2 && parts[0] == "contexts" {
 		parts = parts[2:]
 	}
@@ -73,8 +76,8 @@ func isRegistration(req *http.Request) bool {
 	return parts[0] == "subjects" && parts[2] == "versions"
 }
 
-// isChange reports whether a request may change the registry. Other POST requests only look a schema up, or check it.
-func isChange(req *http.Request) bool {
+// IsChange reports whether a request may change the registry. Other POST requests only look a schema up, or check it.
+func IsChange(req *http.Request) bool {
 	return req.Method == http.MethodPut || req.Method == http.MethodDelete || isRegistration(req)
 }
 
@@ -92,7 +95,7 @@ func (h *history) lock(req *http.Request) (unlock func()) {
 	switch {
 	case h == nil:
 		return func() {}
-	case isChange(req):
+	case IsChange(req):
 		h.mu.Lock()
 		return h.mu.Unlock
 	}
@@ -102,7 +105,7 @@ func (h *history) lock(req *http.Request) (unlock func()) {
 
 // saveRequest must be called after srfake has accepted a request.
 func (s *store) saveRequest(req *http.Request, body, response []byte) {
-	if isChange(req) {
+	if IsChange(req) {
 		s.saveChange(saved.Request{Method: req.Method, Target: saved.Text(req.URL.RequestURI()), Body: saved.Text(body), SchemaID: schemaID(req, response)})
 	}
 }
@@ -130,5 +133,5 @@ func (s *store) saveChange(r saved.Request) {
 
 // isFull reports whether the saved requests have reached MaxStored. Deletions do not free them.
 func (h *history) isFull(req *http.Request) bool {
-	return h != nil && isChange(req) && h.size >= MaxStored
+	return h != nil && IsChange(req) && h.size >= MaxStored
 }

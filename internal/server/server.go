@@ -48,11 +48,14 @@ type Server struct {
 	// A Service sets these.
 	Schemas               Schemas // or nil
 	HTTPAddr, RegistryURL string
-	UsedByTests           atomic.Bool // a test package has used the broker in a run of a sweep
+	SuiteSummary          func() string // the last line about a series of tests, or ""; nil without the HTTP API
+	UsedByTests           atomic.Bool   // a test package has used the broker in a run of a sweep
 
 	// A run in virtual time replaces these before its program starts.
 	Bootstrap func() []string   // the address of each broker
 	Listeners func() [][]string // the same for each Listen option
+
+	ownConnections atomic.Int64 // that were opened during Finish
 
 	stops   []func(context.Context) // of the services
 	store   broker.Store            // or nil
@@ -102,7 +105,7 @@ func New(c *Config) (_ *Server, err error) {
 	s.Journal = journal.New(handler, journal.Options{
 		Seed: c.Seed, Criteria: c.Criteria, Ordered: c.Ordered, Shared: s.Backend.IsReal(), SeesMarkers: !s.Backend.IsReal(), RetryTimeout: c.Settle,
 		Finish: s.Finish, TopicName: s.Backend.TopicName, Retention: s.Backend.Retention, Warn: func(sentence string) { c.Log.Warn(sentence) },
-		IsResponseAwaited: s.Faults.IsResponseAwaited,
+		IsResponseAwaited: s.Faults.IsResponseAwaited, Sharing: s.Sharing, OpenConnections: func() map[int64]bool { return s.Wire.OpenConnections() },
 	})
 	for topic, records := range c.Expected {
 		s.Journal.Expect(topic, records)
@@ -161,5 +164,5 @@ func (s *Server) Topics() (names []string) {
 // MissingTopics returns a note for each topic that clients have asked for in vain. No event shows them, because such a client sends no batch.
 func (s *Server) MissingTopics() []string {
 	v, _ := s.Journal.Verdict(context.Background(), verdict.Query{}) // only a query or a context can make it fail
-	return verdict.MissingTopicsInGo(&v, s.Config.Package)
+	return verdict.MissingTopicsInGo(&v)
 }

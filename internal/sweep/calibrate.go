@@ -16,6 +16,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 	"github.com/fencepostmq/fencepost/internal/sweep/play/runner"
+	"github.com/fencepostmq/fencepost/internal/sweep/program/panics"
 )
 
 // A calibrator runs a program without faults.
@@ -157,6 +158,7 @@ func (c calibrator) playTwo(ctx context.Context, first, second *play.Script) (a,
 	var errB error
 	var wg sync.WaitGroup
 	playSecond := func() {
+		defer panics.Catch(ctx, &errB)
 		quiet := c
 		quiet.at.Waiting = nil
 		// Other generated ids and another order of the partitions reveal the columns that cannot be compared, such as ids and running totals.

@@ -29,7 +29,7 @@ func lookAhead[T any](ctx context.Context, c calibrator, work func(context.Conte
 		defer l.mu.Unlock()
 		l.held = append(l.held, r)
 	}
-	l.task = runner.Go(func() (runs T, err error) {
+	l.task = runner.Go(ctx, func() (runs T, err error) {
 		l.guess, runs, err = work(ctx, c)
 		if l.guess != nil {
 			c.head.beginCells(l.guess)

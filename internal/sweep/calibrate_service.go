@@ -13,6 +13,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 	"github.com/fencepostmq/fencepost/internal/sweep/play/runner"
+	"github.com/fencepostmq/fencepost/internal/sweep/program/panics"
 )
 
 // errEnds says that a program is no service.
@@ -102,6 +103,7 @@ func (c calibrator) learnRecords(ctx context.Context, a, b *recording.Recording,
 	if err != nil || s.Input.Len() == 0 {
 		return base, nil, err
 	}
+	a, b = base.Unnamed.AsPlayed(a), base.Unnamed.AsPlayed(b)
 	base.FindKinds(a, b)
 	c.at.Baseline = base
 	snapshots := base.NewSnapshots(a, b)
@@ -126,7 +128,10 @@ func (c calibrator) playSingles(ctx context.Context, snapshots *compare.Snapshot
 	if snapshots != nil {
 		quiet := c
 		quiet.at.Waiting, quiet.at.Obstacle = nil, nil
-		wg.Go(func() { runs.stepwise, errStepwise = quiet.play(ctx, play.TakeSnapshots(snapshots), trial.Trial{}) })
+		wg.Go(func() {
+			defer panics.Catch(ctx, &errStepwise)
+			runs.stepwise, errStepwise = quiet.play(ctx, play.TakeSnapshots(snapshots), trial.Trial{})
+		})
 	}
 	if c.serially {
 		wg.Wait()

@@ -29,10 +29,12 @@ const (
 
 // calibrateInOrder runs the program without faults. order is nil for side by side.
 func (s *session) calibrateInOrder(ctx context.Context, order *spec.Order) (*baseline.Baseline, error) {
+	program := *s.spec
+	program.Partitions = s.partitions.count
 	if order == nil {
-		return s.calibrateWith(ctx, s.spec)
+		return s.calibrateWith(ctx, &program)
 	}
-	return s.calibrateWith(ctx, s.spec.InOrder(*order))
+	return s.calibrateWith(ctx, program.InOrder(*order))
 }
 
 // chooseOrder gets the result of the runs without faults, and plays them again if another order of the input may give a better one.

@@ -5,11 +5,11 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge/cause"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
+	"github.com/fencepostmq/fencepost/kafkatest"
 )
 
 var (
@@ -20,7 +20,7 @@ var (
 		`wrong value: not applied to table "accounts", because the next attempt skipped that work once "INSERT INTO inbox" was stored`,
 	}, says: []string{"in which that record came alone"}}
 	remembers = recordedSweep{
-		design: "remembers", only: []string{"join"}, input: "orders-12.jsonl", broker: []fencepost.Option{fencepost.Topic("orders", 2)}, with: func(p *spec.Program) { p.InputKey = "id" },
+		design: "remembers", only: []string{"join"}, input: "orders-12.jsonl", broker: []kafkatest.Option{kafkatest.Topic("orders", 2)}, with: func(p *spec.Program) { p.InputKey = "id" },
 		want: []string{`duplicated: written to "invoices" again, because the input was read again although it was committed`},
 	}
 )

@@ -13,6 +13,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
+	"github.com/fencepostmq/fencepost/internal/sweep/schedule"
 )
 
 // This file checks that an extracted Spring Boot jar behaves like the user's command. A class archive does not help with nested jars,
@@ -87,8 +88,9 @@ func (s *session) breaksOnlyExtracted(b *baseline.Baseline, trials []trial.Trial
 	t := trialOf(cells[broken])
 	t.KeepsCommand = true
 	s.notice("running " + t.Name() + " again, with the jar as you have built it")
-	given := s.newScheduler(s.ctx, b, 1, 0)
-	defer given.stop()
-	given.policy, given.times = s.options.policy(b.Spec, earlier), 1
-	return !given.runCell(given.ctx, t).Breaks && s.ctx.Err() == nil
+	config := s.scheduling(b, 1, 0)
+	config.Policy, config.Times = s.options.policy(b.Spec, earlier), 1
+	given := schedule.New(s.ctx, config)
+	defer given.Stop()
+	return !given.RunCell(t).Breaks && s.ctx.Err() == nil
 }

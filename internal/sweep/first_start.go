@@ -44,7 +44,7 @@ func StartOnce(ctx context.Context, o Options, warn func(string)) (*Start, error
 	if err := o.Resolve(); err != nil {
 		return nil, err
 	}
-	s, err := openSession(ctx, o)
+	s, err := openSession(ctx, o, false)
 	if s != nil {
 		defer s.close()
 	}
@@ -83,7 +83,7 @@ func StartOnce(ctx context.Context, o Options, warn func(string)) (*Start, error
 	}
 	habits := r.Survey.Habits[s.spec.InstanceNames()[0]]
 	start.HasConnected, start.Reads, start.Asks, start.Listens = habits.Broker || len(r.Survey.Unknown) > 0, habits.Topics, r.Survey.Unknown, habits.Ports
-	start.HasExited, start.Output = r.Ending == recording.Exited || r.Ending == recording.Crashing, s.redact(r.Output)
+	start.HasExited, start.Output = r.Ending == recording.Exited || r.Ending == recording.Crashing, s.secrets().Learn(r.Output).Redact(r.Output)
 	start.UsualBroker, start.ExitCode = otherserver.UsualAddress().FindString(r.Output), r.ExitCode
 	start.Partitions, start.Names = r.Survey.Partitions, s.spec.TableSecrets.Names()
 	return start, nil

@@ -75,6 +75,7 @@ func (o *Options) IdleInSingleRun() []string {
 		o.idleForeignWrites(),
 		{len(o.Copies) > 0 && len(o.Dependencies) == 0, "--copy has no effect without --dependency"},
 		{len(o.MayConnect) > 0 && !o.Confine && !o.RepeatsWork(), "--may-connect has no effect, because a single run is confined only with --input, --dependency or --confine"},
+		{len(o.MayWrite) > 0 && !o.Confine && !o.RepeatsWork(), "--may-write has no effect, because a single run gets a copy of the folder only with --input, --dependency or --confine"},
 		{lacksInput && len(o.Calls) > 0, "--calls has no effect" + notCompared},
 		{lacksInput && o.CallsKey != "", "--calls-key has no effect" + notCompared},
 		{lacksInput && o.Effects != "", "--effects has no effect but to allow a run without records" + notCompared},

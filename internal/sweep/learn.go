@@ -3,7 +3,6 @@ package sweep
 import (
 	"cmp"
 	"context"
-	"errors"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
@@ -36,7 +35,7 @@ func (s *session) calibrateTuned(ctx context.Context) (b *baseline.Baseline, err
 	}
 	for {
 		s.checksJars = true
-		b, err = s.calibrate(ctx)
+		b, err = s.choosePartitions(ctx)
 		s.checksJars = false
 		if err == nil && !s.options.List && s.tuning.HasUntriedArchive() {
 			return s.tryArchives(ctx, b)
@@ -73,17 +72,12 @@ func (s *session) tryArchives(ctx context.Context, without *baseline.Baseline) (
 // calibrate runs the program without faults, and chooses how its input is fed.
 func (s *session) calibrate(ctx context.Context) (*baseline.Baseline, error) {
 	b, err := s.calibrateInOrder(ctx, s.feeding.order)
-	if e, ok := errors.AsType[baseline.NoEffectError](err); ok && e.HasOtherKeys {
-		s.notice("the program has no other outputs, so the sweep begins again, and compares the keys of Redis; --copy NAME saves this attempt")
-		s.spec.HasOnlyKeys = true
-		b, err = s.calibrateInOrder(ctx, s.feeding.order)
-	}
 	return s.chooseOrder(ctx, b, err)
 }
 
 func (s *session) calibrateWith(ctx context.Context, spec *spec.Spec) (*baseline.Baseline, error) {
 	c := calibrator{at: s.setting(spec, nil), serially: s.options.fixedParallel(spec) == 1, notice: s.notice, recorded: s.options.Recorded}
-	c.playRun, c.at.KeepsSnapshots = s.runner.Play, s.options.keepsSnapshots
+	c.playRun, c.at.KeepsSnapshots = s.playWithoutFaults, s.options.keepsSnapshots
 	c.checksJars, c.uncommitted = s.checksJars, &s.uncommitted
 	if s.beginsEarly && !c.serially {
 		c.newHeadStart = s.newHeadStart
@@ -91,6 +85,7 @@ func (s *session) calibrateWith(ctx context.Context, spec *spec.Spec) (*baseline
 	var seen obstacles
 	c.at.Obstacle = seen.add
 	c.at.NoInput = func(hint string) { s.noInput.Do(func() { s.notice(hint) }) }
+	c.at.Waiting = s.withRefusedWrites(c.at.Waiting)
 	b, err := c.runWithBackground(ctx)
 	err = cmp.Or(s.runner.Fatal(), err)
 	err = s.redacted(spec.Policy.Explain(seen.explain(spec.Brokers.Explain(s.explainShared(err)))))

@@ -10,7 +10,7 @@ import (
 
 // TestEventsWithDifferentKeys lets the worker of a saved application read a further partition, which has no record.
 func TestEventsWithDifferentKeys(t *testing.T) {
-	for partition, want := range []string{"keep their order only while it has one partition", "can already overtake each other"} {
+	for partition, want := range []string{"keep their order only while it has one partition", "OfPartition:true IsByChance:true"} {
 		program, runs := (&recordedSweep{
 			design: "read-model-api", requests: "amounts.http", schema: model, processes: list{"api=read-model-api", "worker=read-model commits-first"},
 		}).load(t)
@@ -21,7 +21,8 @@ func TestEventsWithDifferentKeys(t *testing.T) {
 				}
 			}
 		}
-		if got := fmt.Sprint(calibrate(t, program, runs).Profile.UntriedLags); !strings.Contains(got, want) {
+		profile := calibrate(t, program, runs).Profile
+		if got := fmt.Sprintf("%+v %+v", profile.UntriedLags, profile.Lags); !strings.Contains(got, want) {
 			t.Errorf("with partition %d: got %s, want %q", partition, got, want)
 		}
 	}

@@ -1,6 +1,7 @@
 package sweep
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -24,10 +25,12 @@ func (o *Options) allTrials(b *baseline.Baseline) ([]trial.Trial, []trial.Untrie
 		faults.MarkQuick(all)
 		return append(all, o.namedKills(b)...), append(b.Profile.HiddenCalls(), left...)
 	}
-	lengths := ended.Lengths{Delay: o.Delay, Outage: o.Outage, DefaultOutage: ended.OutageWithin(b.Timeout())}
+	wait, _ := o.waitForClient(b)
+	lengths := ended.Lengths{Delay: o.Delay, Outage: o.Outage, DefaultOutage: cmp.Or(wait, ended.OutageWithin(b.Timeout()))}
 	all := b.Profile.TrialsOfEnded(lengths)
 	for i, t := range all {
 		all[i].ExtraTime = lengths.OutageIn(t.Cell)
+		all[i].AwaitsClient = t.Fault == cell.LongOutage && wait > 0
 		if t.Fault == cell.Delay && o.Timeout == 0 {
 			all[i].ExtraTime = o.Delay
 		}

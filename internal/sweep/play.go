@@ -1,17 +1,17 @@
 package sweep
 
 import (
+	"context"
 	"runtime"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
-	"github.com/fencepostmq/fencepost/internal/sweep/play/runner"
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
+	"github.com/fencepostmq/fencepost/internal/sweep/schedule"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
@@ -38,6 +38,7 @@ func (s *session) advise(f *forecast, left time.Duration) {
 // list adds the cells to the result in place of their runs.
 func (s *session) list(b *baseline.Baseline, trials []trial.Trial, began time.Time, r *result.Result) {
 	r.List(b, trials)
+	s.announceWait(b, trials)
 	_, _, f := s.prepareCells(b, len(trials))
 	r.EstimatedSeconds = (time.Since(began) + f.estimate).Round(time.Second).Seconds()
 }
@@ -55,20 +56,19 @@ func (s *session) play(b *baseline.Baseline, trials []trial.Trial, earlier *resu
 }
 
 // playCells runs the trials, and those that they call for. It adds their results in their order, and returns them all.
-// Its only error is errSplitHarms.
+// Its only error is a splitError.
 func (s *session) playCells(b *baseline.Baseline, trials []trial.Trial, earlier *result.Result, r *result.Result) ([]trial.Trial, error) {
 	o := &s.options
 	parallel, gap, forecast := s.prepareCells(b, len(trials))
 	r.Planned, r.Parallel = len(trials), min(parallel, len(trials)*max(1, o.Repeat))
 	s.warnOfTooManyRuns(b, r.Parallel)
+	s.announceWait(b, trials)
 	s.report(Progress{Planned: r.Planned, Parallel: r.Parallel, Left: forecast.estimate})
 	done, confirmed := 0, []result.CellResult{}
 	s.runner.SetLimit(parallel)
-	cells := s.newScheduler(s.ctx, b, parallel, gap)
-	defer cells.stop() // no cell needs the runs that still go on
-	cells.policy = o.policy(b.Spec, earlier)
-	s.head.takeOver(cells, trials)
-	cells.done = func(c *result.CellResult) {
+	config := s.scheduling(b, parallel, gap)
+	config.Policy = o.policy(b.Spec, earlier)
+	config.Done = func(c *result.CellResult) {
 		if c.Fault == cell.Replay {
 			return
 		}
@@ -79,21 +79,23 @@ func (s *session) playCells(b *baseline.Baseline, trials []trial.Trial, earlier 
 		confirmed = s.announce(c, confirmed)
 	}
 	if b.Program.KeepsRunning() && b.Spec.Input.Order == nil && len(b.Spec.Input.Topics) > 1 {
-		cells.inOrder = sync.OnceValue(func() *runner.Task[*baseline.Baseline] {
+		config.InOrder = func(ctx context.Context) (*baseline.Baseline, error) {
 			s.notice(againInOrder)
-			return runner.Go(func() (*baseline.Baseline, error) { return s.calibrateInOrder(cells.ctx, b.OrderWithSameCells()) })
-		})
+			return s.calibrateInOrder(ctx, b.OrderWithSameCells())
+		}
 	}
-	cells.splitHarm = cells.holdingBackOnce()
-	results := cells.run(slices.Concat(trials, o.replayFor(b, trials)))
+	cells := schedule.New(s.ctx, config)
+	defer cells.Stop() // no cell needs the runs that still go on
+	s.head.takeOver(cells, trials)
+	results := cells.Run(slices.Concat(trials, o.replayFor(b, trials)))
 	results, replays := results[:len(trials)], results[len(trials):]
 	due := o.followUps(b, results)
 	if len(replays) > 0 && replays[0] != nil {
 		r.Replayed, due = replays[0].IsDecided(), append(due, o.killsAfter(b, replays[0], results)...)
 	}
-	if !cells.isStopped() {
+	if !cells.IsStopped() {
 		trials, r.Planned = slices.Concat(trials, due), r.Planned+len(due)
-		results = append(results, cells.run(due)...)
+		results = append(results, cells.Run(due)...)
 	}
 	for i, c := range results {
 		if c == nil {
@@ -102,14 +104,19 @@ func (s *session) playCells(b *baseline.Baseline, trials []trial.Trial, earlier 
 			r.Cells = append(r.Cells, *c)
 		}
 	}
-	if earlier != nil && !cells.isStopped() && o.Repeat <= 1 {
+	if earlier != nil && !cells.IsStopped() && o.Repeat <= 1 {
 		s.runAgain(cells, result.ToRunAgain(earlier, r.Cells, o.cellNames(b)), trials, r)
 	}
-	if cells.mustRegroup {
-		return nil, errSplitHarms
+	if cells.IsSplit() {
+		return nil, splitError{isChosen: b.HasChosenInput()}
 	}
 	r.FailedFast = s.ctx.Err() == nil && len(r.NotRun) > 0
 	return trials, nil
+}
+
+func (s *session) scheduling(b *baseline.Baseline, parallel int, gap time.Duration) schedule.Config {
+	o := &s.options
+	return schedule.Config{Runner: s.runner, At: s.setting(b.Spec, b), Parallel: parallel, Gap: gap, FailFast: o.FailFast, Times: o.Repeat, Recorded: o.Recorded}
 }
 
 // policy returns what the gate needs. The runs without faults must have ended.
@@ -118,17 +125,17 @@ func (o *Options) policy(program *spec.Spec, earlier *result.Result) result.Poli
 }
 
 // runAgain runs the trials with some indexes once more, and adds those runs to their cells.
-func (s *session) runAgain(cells *scheduler, indexes []int, trials []trial.Trial, r *result.Result) {
+func (s *session) runAgain(cells *schedule.Scheduler, indexes []int, trials []trial.Trial, r *result.Result) {
 	if len(indexes) == 0 {
 		return
 	}
-	s.notice("running " + text.Plural(len(indexes), "cell") + " again, before a bug is called gone or new")
+	s.notice("running " + text.Plural(len(indexes), "cell") + " again, before a bug is called gone")
 	var again []trial.Trial
 	for _, i := range indexes {
 		again = append(again, trials[i])
 	}
-	cells.times, cells.done, cells.failFast = 1, nil, false
-	results := cells.run(again)
+	cells.Times, cells.Done, cells.FailFast = 1, nil, false
+	results := cells.Run(again)
 	for n, i := range indexes {
 		if results[n] != nil {
 			r.Cells[i] = r.Cells[i].Join(*results[n])

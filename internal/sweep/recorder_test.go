@@ -21,6 +21,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
 	"github.com/fencepostmq/fencepost/internal/testkit/servertest"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
+	"github.com/fencepostmq/fencepost/kafkatest"
 )
 
 // A recorder runs real sweeps for -record, and saves their runs.
@@ -71,12 +72,12 @@ func (r *recorder) record(t *testing.T, s *recordedSweep) *result.Result {
 func (s *recordedSweep) startBroker(l stage.Launch) (play.Broker, error) {
 	options := l.Options(fencepost.HTTP)
 	for _, address := range l.Listen {
-		options = append(options, fencepost.Listen(address))
+		options = append(options, kafkatest.Listen(address))
 	}
 	if s.ordered {
-		options = append(options, fencepost.Ordered())
+		options = append(options, kafkatest.Ordered())
 	}
-	return fencepost.Run(slices.Concat(options, []fencepost.Option{fencepost.Seed(sweep.DefaultSeed)}, s.broker)...)
+	return kafkatest.Run(slices.Concat(options, []kafkatest.Option{kafkatest.Seed(sweep.DefaultSeed), kafkatest.Partitions(1)}, s.broker)...)
 }
 
 // savedRuns collects the runs of one sweep.

@@ -31,8 +31,10 @@ func (s *session) secrets() *text.Redactor {
 	return o.Redactor().With(s.spec.TableSecrets)
 }
 
-// redact returns a text that is no part of a result without its secrets.
-func (s *session) redact(message string) string { return s.secrets().Learn(message).Redact(message) }
+// redact returns a text of ours that is no part of a result without its secrets.
+func (s *session) redact(message string) string {
+	return s.secrets().Learn(message).RedactSentences(message)
+}
 
 func (s *session) redacted(err error) error {
 	if err == nil {

@@ -63,10 +63,11 @@ func (o *Options) killsAfter(b *baseline.Baseline, replay *result.CellResult, ce
 		}
 	}
 	add := func(record int, sink string) {
-		kind, t := b.KindOf(record), killBeforeCommit(b, record)
+		kind := b.KindOf(record)
 		if kind < 0 || known[repeat{kind, sink}] || known[repeat{b.Profile.Like(kind, 0), sink}] {
 			return
 		}
+		t := killBeforeCommit(b, record)
 		hasRun := slices.ContainsFunc(cells, func(c *result.CellResult) bool { return c != nil && c.Name() == t.Name() })
 		hasRun = hasRun || len(b.Probed()) == 1 && record == b.Spec.Input.FirstHit() // as the kill before the first commit
 		if !hasRun && !slices.ContainsFunc(due, func(d trial.Trial) bool { return d.Record == record }) {

@@ -4,11 +4,11 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
+	"github.com/fencepostmq/fencepost/kafkatest"
 )
 
 // This file has saved sweeps of programs that lose and repeat no work, although a fault leaves them in an unusual state.
@@ -33,7 +33,7 @@ var (
 	}
 	// opensBreaker fails five requests, of which the first two are stored. No run without faults leaves out just the other three.
 	opensBreaker = recordedSweep{
-		design: "api-breaker", requests: "six-orders.http", schema: "harmless.sql", broker: []fencepost.Option{fencepost.Ignore("audit")},
+		design: "api-breaker", requests: "six-orders.http", schema: "harmless.sql", broker: []kafkatest.Option{kafkatest.Ignore("audit")},
 		only: list{"DATABASE_URL/before/cut/POST-orders.2"}, outcome: cell.Undecided, says: list{"UNDECIDED", "not all states were tried"},
 	}
 )

@@ -4,9 +4,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
+	"github.com/fencepostmq/fencepost/kafkatest"
 )
 
 // This file has saved sweeps of services without a database. The outcomes are those that integration/sweep wants of the same programs.
@@ -15,13 +15,13 @@ import (
 type list = []string
 
 var (
-	atLeastOnce  = []fencepost.Option{fencepost.Expect("at-least-once")}
-	threeBrokers = []fencepost.Option{fencepost.Brokers(3)}
+	atLeastOnce  = []kafkatest.Option{kafkatest.Expect("at-least-once")}
+	threeBrokers = []kafkatest.Option{kafkatest.Brokers(3)}
 	badRecords   = map[string]cell.Outcome{"tombstone": cell.Blocked, "garbage": cell.Blocked}
 )
 
-func topic(name string, partitions int) []fencepost.Option {
-	return []fencepost.Option{fencepost.Topic(name, partitions)}
+func topic(name string, partitions int) []kafkatest.Option {
+	return []kafkatest.Option{kafkatest.Topic(name, partitions)}
 }
 
 func disturbs(p *spec.Program) { p.Disturb = "touch {dir}/down; sleep 2; rm {dir}/down" }
@@ -105,7 +105,7 @@ func TestSavedOtherOutcomes(t *testing.T) {
 			outcome: cell.WrongValue, says: list{`"o-01" (line 1) was written after`, "hold later records back"},
 		},
 		{design: "workers", bug: "any-worker", input: "orders-12.jsonl", ordered: true, only: list{"order"}, outcome: cell.Reordered, says: list{"no fault is needed", "choose the worker by the key"}},
-		{design: "reconnect", bug: "stays-broken", with: paysAtStub, only: list{"PAYMENTS_URL/before/cut/1"}, outcome: cell.Moved, says: list{`records that arrive after a fault is over still go to "orders.DLT"`}},
+		{design: "reconnect", bug: "stays-broken", with: paysAtStub, only: list{"PAYMENTS_URL/before/cut/1"}, outcome: cell.Undecided, says: list{`still moved to "orders.DLT" after the fault was over`}},
 		{design: "guarded", only: fatal, outcome: cell.Moved, says: list{"PASSED"}},
 	})
 }

@@ -12,7 +12,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep"
@@ -23,6 +22,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/program/process"
 	"github.com/fencepostmq/fencepost/internal/sweep/report"
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
+	"github.com/fencepostmq/fencepost/kafkatest"
 	gocmp "github.com/google/go-cmp/cmp"
 )
 
@@ -46,7 +46,7 @@ type recordedSweep struct {
 	only        []string
 	schema      string              // the files of integration/service with the tables, with spaces between them
 	with        func(*spec.Program) // sets further flags; it may be nil
-	broker      []fencepost.Option  // such as --expect and --ignore, which the recordings keep; they do not keep --identity
+	broker      []kafkatest.Option  // such as --expect and --ignore, which the recordings keep; they do not keep --identity
 	// want has the outcome and the cause of each finding, or the name of each note.
 	want []string
 
@@ -193,6 +193,7 @@ func checkSweeps(t *testing.T, sweeps []recordedSweep) {
 			s.checkOutcomes(t, "the saved runs", got)
 			s.checkReport(t, got)
 			checkCauses(t, program, all, got)
+			checkOwnWords(t, got)
 			b := calibrate(t, program, all)
 			sweep.CheckRepeats(t, b)
 			checkRemedies(t, b, cellsOf(all))

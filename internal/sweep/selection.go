@@ -203,7 +203,7 @@ func withAnyRoute(pattern string) string { return routePattern().ReplaceAllStrin
 // ParseSelector reads a value of --allow or --forbid.
 func ParseSelector(p *spec.Program, entry string) (ended.Selector, error) {
 	names := slices.Concat(cell.OutcomeNames(), []string{string(cell.Unproven)})
-	selector, err := ended.ParseSelector(entry, slices.Concat(names, note.Names))
+	selector, err := ended.ParseWithPlace(entry, slices.Concat(names, note.Names))
 	if err != nil {
 		_, name, _ := strings.Cut(entry, "=")
 		return selector, fmt.Errorf("%q: unknown outcome %q: want %s, or a note of fencepost docs reports#notes", entry, name, strings.Join(names, ", "))

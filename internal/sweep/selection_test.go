@@ -57,7 +57,7 @@ func TestPatternOfTwoParts(t *testing.T) {
 func TestSelectorsOfStoredScenarios(t *testing.T) {
 	values := strings.Fields(`unserved unknown-topic empty-topic uncommitted blocked stale teardown bypass twice new-topic undecided repeated given-up
 		still-failing idle failing-call moved doubled registry outside-clone no-effect no-confirmation differs background expired no-record sigterm rebalance
-		order shared-key resent topic-order keys refused low-commit original-changed unproven lag transaction-timeout huge-numbers`)
+		order shared-key resent topic-order refused low-commit original-changed unproven lag transaction-timeout huge-numbers`)
 	for _, p := range []*spec.Program{{}, {Requests: "orders.http"}} {
 		for _, value := range values {
 			if _, err := ParseSelector(p, value); err != nil {

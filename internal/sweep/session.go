@@ -23,6 +23,8 @@ type session struct {
 	tuning  *stage.Tuning // nil in a single run
 	feeding feeding
 
+	partitions partitionChoice
+
 	uncommitted atomic.Pointer[recording.Recording] // see play.Setting
 
 	ctx         context.Context // ends at a fatal error, too
@@ -38,8 +40,9 @@ type session struct {
 	noInput sync.Once // gives the hint at --input
 }
 
-// openSession reads the files of a program, and opens its dependencies. The caller has to close a session that is not nil.
-func openSession(ctx context.Context, o Options) (s *session, err error) {
+// openSession reads the files of a program, and opens its dependencies. A plain run runs the program as the user would.
+// The caller has to close a session that is not nil.
+func openSession(ctx context.Context, o Options, isPlainRun bool) (s *session, err error) {
 	s = &session{options: o, used: make(map[string]bool)}
 	program, err := spec.New(o.Program, o.Timers, o.Timeout, s.notice)
 	if err != nil {
@@ -72,7 +75,7 @@ func openSession(ctx context.Context, o Options) (s *session, err error) {
 	if err := s.spec.Open(ctx, s.notice); err != nil {
 		return s, s.redacted(err)
 	}
-	s.spec.GuardRealData(s.notice)
+	s.spec.GuardRealData(isPlainRun, s.notice)
 	return s, nil
 }
 
@@ -90,6 +93,7 @@ func (s *session) endRuns(ctx context.Context) error {
 func (s *session) close() {
 	s.runner.Close()
 	s.tuning.Close()
+	s.spec.Project.Close()
 	if err := s.spec.Close(); err != nil {
 		s.notice(err.Error())
 	}

@@ -35,7 +35,7 @@ func Single(ctx context.Context, o Options, start func(stage.Launch) (play.Broke
 	if err := o.Resolve(); err != nil {
 		return nil, err
 	}
-	s, err := openSession(ctx, o)
+	s, err := openSession(ctx, o, !o.RepeatsWork() && !o.Confine)
 	if s != nil {
 		defer s.close()
 	}

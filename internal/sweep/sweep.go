@@ -23,6 +23,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 	"github.com/fencepostmq/fencepost/internal/sweep/play/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/program/pace"
+	"github.com/fencepostmq/fencepost/internal/sweep/program/panics"
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
@@ -142,7 +143,7 @@ func run(ctx context.Context, o Options, r *result.Result) (err error) {
 	}
 	var topics result.TopicUse
 	o.Recorded = topics.Watch(o.Recorded)
-	s, err := openSession(ctx, o)
+	s, err := openSession(ctx, o, false)
 	if s != nil {
 		defer s.close()
 		defer func() { r.SetSecrets(s.secrets()) }()
@@ -150,10 +151,12 @@ func run(ctx context.Context, o Options, r *result.Result) (err error) {
 	if err != nil {
 		return err
 	}
+	s.partitions.count = severalPartitions
 	defer func() { err = s.redacted(s.reportOutside(ctx, r, err)) }()
 	s.spec.WatchOriginals(ctx, s.notice)
 	defer s.reportRealData(r)
 	defer func() { err = cmp.Or(s.endRuns(ctx), err) }()
+	defer panics.Catch(s.ctx)
 
 	return s.sweepUntilValid(r, func() error { return s.sweep(began, earlier, &topics, r) })
 }
@@ -162,13 +165,13 @@ func run(ctx context.Context, o Options, r *result.Result) (err error) {
 func (s *session) sweepUntilValid(r *result.Result, sweep func() error) error {
 	empty := *r
 	for {
-		switch err := sweep(); {
+		err := sweep()
+		switch split, isSplit := errors.AsType[splitError](err); {
 		case errors.Is(err, errOnlyExtractedBreaks):
 			s.notice(extractionDiffers)
 			s.keepsJars = true
-		case errors.Is(err, errSplitHarms):
-			s.notice(splitHarms)
-			s.feeding.order = groupedByID(s.spec.Input, s.feeding.order)
+		case isSplit:
+			s.avoidSplit(split)
 		default:
 			return err
 		}
@@ -181,12 +184,13 @@ func (s *session) sweepUntilValid(r *result.Result, sweep func() error) error {
 // sweep takes the steps: learn, plan, play, explain and conclude.
 func (s *session) sweep(began time.Time, earlier *result.Result, topics *result.TopicUse, r *result.Result) error {
 	o := &s.options
-	b, err := s.learn(s.ctx)
+	b, err := s.learnUnshared(s.ctx)
 	if err != nil {
 		return err
 	}
 	s.describe(b, r)
 	trials, left, err := o.planCells(b, r)
+	left = append(left, s.partitions.untried(b)...)
 	if none, ok := errors.AsType[noCellError](err); ok {
 		r.AddNotes(o.policy(b.Spec, earlier), note.Note{Name: note.NoCell, Text: none.Error()})
 		o.conclude(r, b, nil, left, topics, earlier)

@@ -3,6 +3,7 @@ package text
 import (
 	"cmp"
 	"net/url"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -36,7 +37,7 @@ var (
 
 var (
 	// secretLabel matches the end of a text after which a secret follows, as in TOKEN=, "password": " --password or -p.
-	secretLabel = Regexp(`(?i)(?:(?:token|key|secret|pass|pwd|credential|authorization)\w*["'\\]*\s*[:=]>?|-(?:token|secret|api-key|pass(?:word)?) |bearer |password |identified by )[\s"'\\]*$` +
+	secretLabel = Regexp(`(?i)(?:(?:token|key|secret|pass(?:w|phrase|_|\d|\b)|pwd|credential|authorization)\w*["'\\]*\s*[:=]>?|-(?:token|secret|api-key|pass(?:word)?) |bearer |password |identified by )[\s"'\\]*$` +
 		`|(?:^|[\s'"])(?-i:-p['"]?|(?:-u|--user) ['"]?[^\s:]*:)$`)
 
 	// keyLabel matches a label such as ROUTING_KEY=, and has its name.
@@ -47,6 +48,12 @@ var (
 
 	// plainWord matches a secret that may be an ordinary word, too.
 	plainWord = Regexp(`^[a-z]{1,12}$`)
+
+	// tinyWord matches a secret that any text has by chance.
+	tinyWord = Regexp(`^\w{1,3}$`)
+
+	// restOfFileName matches what follows a word in the name of a file, as in billing.py or billing/main.go.
+	restOfFileName = Regexp(`^[\w/-]*\.[a-z]{1,5}\b`)
 
 	// ellipsis matches where a text was shortened.
 	ellipsis = Regexp(`"? ?\.\.\.`)
@@ -119,37 +126,69 @@ func (r *Redactor) Learn(texts ...string) *Redactor {
 	return &Redactor{longestFirst(slices.Concat(r.secrets, NewRedactor(found...).secrets)), r.public, r.names, r.many}
 }
 
-// Redact writes *** for the password of a URL, for the value of password=, and for a secret. A short one, or a plain
-// word, stays if it is a part of a longer word. Quotes stay balanced, so a shell command is still one.
+// Redact is for a text of the user or the program. It writes *** for the password of a URL, for the value of a field such as password, and for a secret.
+// A short one, or a plain word, stays if it is a part of a longer word. Quotes stay balanced, so a shell command is still one.
 func (r *Redactor) Redact(s string) string {
+	return hideSecretFields(r.redact(s, func(string, int, int) bool { return true }))
+}
+
+// RedactSentences is Redact for a text of ours. A secret that may be one of our words is hidden only where the text quotes something.
+// Otherwise the password "record" would give "1 *** was lost", which is hard to read and shows the password.
+func (r *Redactor) RedactSentences(s string) string { return r.redact(s, isQuoted) }
+
+// redact asks isUsers whether the bytes from start to end of a text come from the user or the program.
+func (r *Redactor) redact(s string, isUsers func(s string, start, end int) bool) string {
 	if r != nil {
 		for _, secret := range r.secrets {
-			s = r.hide(s, secret)
+			s = r.hide(s, secret, isUsers)
 		}
 	}
 	s = hideMySQLPasswords(s)
-	s = userinfo().ReplaceAllString(s, "${1}"+redacted+"@")
-	s = loginOfDSN().ReplaceAllString(s, "${1}"+redacted+"${3}")
-	s = loginOfRedis().ReplaceAllString(s, "${1}"+redacted+"${3}")
+	s = hideMatches(s, userinfo(), "${1}"+redacted+"@")
+	s = hideMatches(s, loginOfDSN(), "${1}"+redacted+"${3}")
+	s = hideMatches(s, loginOfRedis(), "${1}"+redacted+"${3}")
 	const quote = "${2}${3}${4}${5}"
-	return passwordParameter().ReplaceAllString(s, "${1}"+quote+redacted+quote)
+	return hideMatches(s, passwordParameter(), "${1}"+quote+redacted+quote)
+}
+
+// standIn matches what our advice and the user's settings have in place of a password, with what follows it in a match.
+var standIn = Regexp(`^["']?(?:PASSWORD|\{\w+\.password\})(?:["'.,]?$|@)`)
+
+// hideMatches replaces each match of a pattern, whose first group is the text before a password.
+func hideMatches(s string, pattern *regexp.Regexp, template string) string {
+	var hidden []byte
+	done := 0
+	for _, at := range pattern.FindAllStringSubmatchIndex(s, -1) {
+		if !standIn().MatchString(s[at[3]:at[1]]) {
+			hidden, done = pattern.ExpandString(append(hidden, s[done:at[0]]...), template, s, at), at[1]
+		}
+	}
+	return string(hidden) + s[done:]
 }
 
 // hide removes one secret from a text.
-func (r *Redactor) hide(s, secret string) string {
+func (r *Redactor) hide(s, secret string, isUsers func(s string, start, end int) bool) string {
 	if !strings.Contains(s, secret[:min(len(secret), minPart)]) && !strings.Contains(secret, s[:min(len(s), minPart)]) {
 		return s // it has not even a part, and a report has too many texts to search the names for each
 	}
 	names := slices.DeleteFunc(slices.Clone(r.names), func(name string) bool { return !strings.Contains(name, secret) })
-	isPublic := slices.Contains(r.public, secret)
+	isPublic := slices.Contains(r.public, secret) || tinyWord().MatchString(secret)
+	isWord := mayBeOurWord(secret)
 	s = replaceWhere(s, secret, func(start int) bool {
+		end := start + len(secret)
 		if (isPublic || mayBeInWord(secret)) && !isWordAt(s, secret, start) {
 			return false
 		}
 		if slices.ContainsFunc(names, func(name string) bool { return isInName(s, secret, start, name) }) {
 			return endsWithPasswordLabel(s[:start])
 		}
-		return !isPublic || endsWithLabel(s[:start])
+		if isPublic {
+			return endsWithLabel(s[:start])
+		}
+		if !isWord || endsWithLabel(s[:start]) {
+			return true
+		}
+		return isUsers(s, start, end) && !restOfFileName().MatchString(s[end:])
 	})
 	if isPublic || len(names) > 0 {
 		return s

@@ -28,6 +28,20 @@ func TestRedactNames(t *testing.T) {
 	})
 }
 
+func TestRedactPrintedConfig(t *testing.T) {
+	for line, want := range map[string]string{
+		`{ apiToken: 'cf_6Tn2Qw8Z', password: 'Spring2026x' }`:     `{ apiToken: '***', password: '***' }`,
+		`{"apiToken":"cf_6Tn2Qw8Z","host":"db.example"}`:           `{"apiToken":"***","host":"db.example"}`,
+		"a\nAPI_TOKEN=lc_3Nv8Qw2Z, token = ab_8Kq3xx\nlc_3Nv8Qw2Z": "a\nAPI_TOKEN=***, token = ***\nlc_3Nv8Qw2Z",
+		"token: expired, key=order-0001, secret=/run/secrets/db":   "token: expired, key=order-0001, secret=/run/secrets/db",
+		"API_TOKEN=$API_TOKEN TLS_SECRET={dir}/tls.key token=.":    "API_TOKEN=$API_TOKEN TLS_SECRET={dir}/tls.key token=.",
+	} {
+		if got := NewRedactor().Redact(line); got != want {
+			t.Errorf("got  %s\nwant %s", got, want)
+		}
+	}
+}
+
 func TestRedactTokenAsUser(t *testing.T) {
 	wantHidden(t, NewRedactor(), map[string]string{
 		"https://tok_4711@host/a.git: bad tok_4711":        "https://***@host/a.git: bad ***",

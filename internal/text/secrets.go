@@ -121,5 +121,7 @@ func SecretsIn(s string) (secrets []string) {
 			secrets = append(secrets, strings.TrimRight(m[2], "."))
 		}
 	}
-	return slices.DeleteFunc(secrets, func(v string) bool { return v == "" || strings.ContainsAny(v[:1], "${[<*") })
+	return slices.DeleteFunc(secrets, func(v string) bool {
+		return v == "" || strings.ContainsAny(v[:1], "${[<*") || standIn().MatchString(v)
+	})
 }

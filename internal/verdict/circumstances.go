@@ -14,7 +14,6 @@ import (
 type circumstances struct {
 	topic    string
 	outputs  []string // see outputsOf
-	faulted  bool     // a rule has fired, a broker has crashed or started again, or a leader has moved
 	hasEqual bool     // see check.Topic
 
 	others []string // the other topics with records that clients have written; only the numbers of all of them answer a doubt about input
@@ -42,16 +41,16 @@ func (t *Topic) countState() countState {
 }
 
 // excuse reports whether a doubt leaves the result as it is. The simulation of single runs measures what each excuse lets pass.
-func (c circumstances) excuse(kind DoubtKind) bool {
+func (c circumstances) excuse(kind DoubtKind, isProvoked bool) bool {
 	switch kind {
 	case DoubtUnheard: // the record is stored once, and a program that has given up has its own exit code
 		return true
 	case DoubtReplaced: // the usual retry, if there is no other record that the stored one could be
 		return !c.hasEqual
 	case DoubtEqual, DoubtReadAgain: // without a fault it is the program's own doing
-		return !c.faulted
+		return !isProvoked
 	case DoubtPassed: // only the number of output records could tell it from a seek on purpose
-		return !c.faulted || len(c.outputs) == 0
+		return !isProvoked || len(c.outputs) == 0
 	}
 	return false
 }

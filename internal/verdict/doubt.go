@@ -119,7 +119,7 @@ func describeDoubts(found map[string]*check.Doubt, promise Promise, c circumstan
 		if d.Example != nil && d.Example.Name() != "" {
 			sentence += " (" + choose(d.Records, "", "such as ") + d.Example.Name() + ")"
 		}
-		all = append(all, Doubt{Kind: t.kind, Records: d.Records, Text: sentence, DecidedBy: c.decidedBy(t.kind), Excused: c.excuse(t.kind)})
+		all = append(all, Doubt{Kind: t.kind, Records: d.Records, Text: sentence, DecidedBy: c.decidedBy(t.kind), Excused: c.excuse(t.kind, d.Provoked)})
 	}
 	return all
 }

@@ -24,16 +24,16 @@ var optionsOfFlags = []spelling{
 }
 
 // SentenceInGo returns a sentence with options in place of flags.
-func SentenceInGo(sentence, api string) string {
-	return respell(sentence, optionsOfFlags, api+".")
+func SentenceInGo(sentence string) string {
+	return respell(sentence, optionsOfFlags, "kafkatest.")
 }
 
 // InGo returns a copy of a report for a Go test to print.
-func InGo(r Report, api string) Report {
-	r = reword(r, func(s string) string { return SentenceInGo(s, api) })
+func InGo(r Report) Report {
+	r = reword(r, SentenceInGo)
 	for _, t := range r.Topics {
 		for n, f := range t.Findings {
-			t.Findings[n].Advice = cmp.Or(SentenceInGo(f.AdviceInGo, api), f.Advice)
+			t.Findings[n].Advice = cmp.Or(SentenceInGo(f.AdviceInGo), f.Advice)
 		}
 	}
 	return r

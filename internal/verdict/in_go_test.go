@@ -23,7 +23,7 @@ func TestEachFlagHasAnOption(t *testing.T) {
 		}
 		for _, match := range withFlag.FindAllStringSubmatch(string(source), -1) {
 			found++
-			if got := SentenceInGo(match[1], "kafkatest"); strings.Contains(got, "--") {
+			if got := SentenceInGo(match[1]); strings.Contains(got, "--") {
 				t.Errorf("%s: %q still names a flag", file, got)
 			}
 		}
@@ -39,7 +39,7 @@ func TestInGo(t *testing.T) {
 		Findings: []Finding{{Kind: Duplicated, Text: `value "ls --ordered"`, Advice: IdempotenceAdvice("", "shop", true), AdviceInGo: idempotenceAdviceInGo("", "shop", true)}},
 		Doubts:   []Doubt{{Kind: DoubtAborted, DecidedBy: byRecords("orders")}},
 	}}}
-	before, got := report.String(), InGo(report, "kafkatest").String()
+	before, got := report.String(), InGo(report).String()
 	for _, want := range []string{`kafkatest.Topic("old--records", 1)`, `value "ls --ordered"`, `kafkatest.Expect("at-least-once")`, `decided by kafkatest.ExpectRecords("orders", N)`} {
 		if !strings.Contains(got, want) {
 			t.Errorf("want %s in:\n%s", want, got)

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// A Library has the settings of one client library. Nothing but advice may depend on it. A setting is "" if the library has none.
+// A Library has the settings of one client library. Nothing but advice and the length of a long outage may depend on it. A setting is "" if the library has none.
 type Library struct {
 	name              string // a part of the name by which it calls itself
 	idempotence, acks string // turn on idempotence and acks=all

@@ -22,10 +22,10 @@ func MissingTopicNote(topic string) string {
 	return fmt.Sprintf("a client asked for the topic %[1]s, which does not exist: create it with --topic %[1]s, or in a running broker with fencepost topics create %[1]s", text.Printable(topic))
 }
 
-// MissingTopicsInGo returns the notes of NoteMissingTopics with the option of a Go test in place of the flag. api is the package of that option.
-func MissingTopicsInGo(r *Report, api string) (notes []string) {
+// MissingTopicsInGo returns the notes of NoteMissingTopics with the option of a Go test in place of the flag.
+func MissingTopicsInGo(r *Report) (notes []string) {
 	for _, topic := range r.missingTopics {
-		notes = append(notes, SentenceInGo(MissingTopicNote(topic), api))
+		notes = append(notes, SentenceInGo(MissingTopicNote(topic)))
 	}
 	return notes
 }

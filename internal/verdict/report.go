@@ -21,7 +21,7 @@ const (
 	// Pending means that nothing is wrong yet, and that a client may still send a
 	// record. This is so before the first batch, too.
 	Pending State = "pending"
-	// AtLeastOnce means that there are findings, and that PromiseAtLeastOnce allows them all. It
+	// AtLeastOnce means that there are findings or equal records, and that PromiseAtLeastOnce allows them all. It
 	// occurs only with that promise.
 	AtLeastOnce State = "at_least_once"
 	// Undecided means that a doubt or a probable duplicate may break the promise, and that the run has no proof.
@@ -91,6 +91,8 @@ type Report struct {
 	Notes []string `json:"notes,omitempty"`
 	// Limits lists what could not be judged.
 	Limits []string `json:"limits,omitempty"`
+	// Suite counts what the rules of a suite have tested. It is nil unless this is the verdict of a suite.
+	Suite *SuiteCounts `json:"suite,omitempty"`
 
 	final      bool // see Query
 	incomplete bool // see MarkIncomplete
@@ -150,7 +152,7 @@ type Topic struct {
 	Doubts   []Doubt   `json:"doubts"`           // what would make "exactly once" untrue
 	Notes    []string  `json:"notes,omitempty"`  // what is worth knowing and fails nothing
 	Limits   []string  `json:"limits,omitempty"` // what could not be judged
-	// DecidedBy says what would prove or refute probable duplicates. It is empty unless they leave the topic undecided.
+	// DecidedBy says what would prove or refute probable duplicates, or the unconfirmed records of a suite. It is empty unless they leave the topic undecided.
 	DecidedBy string `json:"decided_by,omitempty"`
 
 	severalPartitions bool   // the topic has several partitions
@@ -162,7 +164,12 @@ type Topic struct {
 	promise           Promise
 	final, strict     bool   // see Query
 	incomplete        bool   // not all records could be judged
+	mayRepeat         bool   // it has equal records that the promise allows
 	marks             *Marks // nil unless the query is WithMarks
+
+	// These are for the verdict of a suite.
+	unproven map[Kind]int // the records of Totals that leave the topic undecided
+	untested int          // see SuiteCounts
 }
 
 // Counts has the number of records and batches of a topic by their outcome.
@@ -262,6 +269,7 @@ type Query struct {
 
 	expectIn  map[string]Promise // see Criteria
 	withMarks bool               // see WithMarks
+	sharing   *Sharing           // see WithSharing
 }
 
 // ParseRecords reads the expected number of records of a topic, written TOPIC=N.

@@ -36,6 +36,8 @@ type Run struct {
 	Cluster  ClusterCounts
 
 	ProducerTag producer.Tag // the report leaves it out of producer ids
+
+	OpenConnections map[int64]bool // only for the verdict of a suite
 }
 
 // Observed is what the journal knows about a topic, besides the history and the log.
@@ -73,7 +75,7 @@ type OpenTransaction struct {
 // NewReport checks a run, and describes the topics that q names. A topic without batches is left out, unless there
 // is something to say about it.
 func NewReport(run *Run, q Query) Report {
-	truth := check.Truth{Records: map[facts.Topic]int{}, Complete: map[facts.Topic]bool{}, Ordered: q.Ordered}
+	truth := check.Truth{Records: map[facts.Topic]int{}, Complete: map[facts.Topic]bool{}, Ordered: q.Ordered, Sharing: sharingOf(q)}
 	for _, o := range run.Topics {
 		if o.Expected != nil {
 			truth.Records[o.Topic] = int(*o.Expected)
@@ -87,6 +89,10 @@ func NewReport(run *Run, q Query) Report {
 	}
 	shares := describeShares(run.Shares, run.Log)
 	r := Report{Seed: run.Seed, Topics: []Topic{}, Cluster: run.Cluster, final: q.Final, wasReset: run.WasReset, resumed: run.History.Resumed}
+	if q.sharing != nil && q.sharing.IsSuite { // also for a strict query
+		r.Suite = &SuiteCounts{}
+		r.Suite.Hits, r.Suite.Retries = q.sharing.CountHits(&run.History)
+	}
 	ignored := func(name string) bool { return q.Topics == nil && Ignores(q.Ignore, name) }
 	for i := range run.Topics {
 		o := &run.Topics[i]
@@ -103,9 +109,15 @@ func NewReport(run *Run, q Query) Report {
 			r.Groups = append(r.Groups, *g)
 		}
 		t := newTopic(run, o, cmp.Or(result.Topics[o.Topic], &check.Topic{}), groups[o.Topic], outputsOf(o.Topic, groups, run.Log), q)
+		if result.HasSlowRetry && t.State == Undecided {
+			t.Notes = append(t.Notes, slowRetryNote)
+		}
 		asked := q.Topics != nil && t.read
 		if o.Produced || o.Expected != nil || asked || len(t.Findings)+len(t.Doubts)+len(t.Notes) > 0 {
 			r.Topics = append(r.Topics, t)
+		}
+		if r.Suite != nil {
+			r.Suite.Untested += t.untested
 		}
 	}
 	for _, name := range run.Empty {
@@ -143,12 +155,16 @@ func newTopic(run *Run, o *Observed, found *check.Topic, groups []*check.Group, 
 		severalPartitions: o.SeveralPartitions, promise: promise, final: q.Final, strict: q.Strict,
 		committed: uint64(run.Log.Visible[o.Topic]), read: len(groups) > 0, finished: o.Finished,
 	}
+	if IsOfSuite(q) {
+		found, groups = t.keepSharedDamage(found, groups, sharingOf(q), run.OpenConnections)
+	}
 	t.addFindings(found, groups)
 	c := circumstances{
-		topic: o.Name, outputs: outputs, others: othersOf(o.Topic, groups, run.Log), faulted: !run.History.FirstFault.IsZero(), hasEqual: found.HasEqual,
+		topic: o.Name, outputs: outputs, others: othersOf(o.Topic, groups, run.Log), hasEqual: found.HasEqual,
 		hasLag: slices.ContainsFunc(groups, func(g *check.Group) bool { return g.Lag > 0 }), count: t.countState(),
 	}
 	t.Doubts = describeDoubts(found.Doubts, promise, c)
+	t.mayRepeat = promise == PromiseAtLeastOnce && (found.Doubts[check.DoubtEqual] != nil || found.Doubts[check.DoubtBeforeRestart] != nil)
 	t.shortenProducerIDs(run.ProducerTag)
 	t.addUnstored(o.Unstored)
 	if o.UnstoredError != nil {
@@ -198,6 +214,8 @@ func newTopic(run *Run, o *Observed, found *check.Topic, groups []*check.Group, 
 	t.summarize()
 	if t.isSuspected() {
 		t.DecidedBy = c.decidedBy(DoubtEqual)
+	} else if t.hasUnproven() {
+		t.DecidedBy = t.decidesUnproven()
 	}
 	if q.withMarks {
 		t.marks = newMarks(o.Topic, found, t.Doubts)

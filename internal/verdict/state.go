@@ -54,7 +54,7 @@ func (t *Topic) summarize() {
 		t.State = NotExactlyOnce
 	case t.isDoubted():
 		t.State = Undecided
-	case len(t.Totals) > 0:
+	case len(t.Totals) > 0 || t.mayRepeat:
 		t.State = AtLeastOnce
 	default:
 		t.State = ExactlyOnce
@@ -68,6 +68,7 @@ func (t *Topic) failed() bool {
 		case t.promise.Allows(kind):
 		case kind == WrongCount && t.surplusAllowed():
 		case kind == ProbablyDuplicated && t.isSuspected():
+		case t.Totals[kind] <= t.unproven[kind]:
 		default:
 			return true
 		}
@@ -77,7 +78,7 @@ func (t *Topic) failed() bool {
 
 // isDoubted reports whether the topic may have damage that the run does not prove.
 func (t *Topic) isDoubted() bool {
-	return t.isSuspected() || slices.ContainsFunc(t.Doubts, func(d Doubt) bool { return !d.Excused })
+	return t.isSuspected() || t.hasUnproven() || slices.ContainsFunc(t.Doubts, func(d Doubt) bool { return !d.Excused })
 }
 
 // isSuspected reports whether the topic has probable duplicates that break its promise, and no expected number that would prove them.

@@ -150,11 +150,11 @@ func TestFaultErrors(t *testing.T) {
 		want   Error
 	}{
 		{"misspelled action", postFault("text/plain", "disconect after produce"), 400,
-			Error{Message: `unknown action "disconect"`, Want: "drop, disconnect, error CODE, outage DURATION, lag DURATION, hide, crash, move, kill, pause DURATION, throttle DURATION, delay DURATION, hold or observe", Suggestion: "disconnect"}},
+			Error{Message: `unknown action "disconect"`, Want: "drop, disconnect, error CODE, nack, outage DURATION, lag DURATION, hide, crash, move, kill, pause DURATION, throttle DURATION, delay DURATION, hold or observe", Suggestion: "disconnect"}},
 		{"taken name", postFault("text/plain", "drop after produce name=taken"), 409,
 			Error{Message: `fault "drop after produce name=taken": that name is taken by "drop after fetch name=taken"`, Want: "another name, or none"}},
-		{"one broker", postFault("text/plain", "move before produce"), 409,
-			Error{Message: `fault "move before produce": move needs a second broker, see --brokers`}},
+		{"no cluster", postFault("text/plain", "move before produce"), 409,
+			Error{Message: `fault "move before produce": it needs the brokers of a cluster`}},
 		{"not JSON", postFault("application/json", "{drop"), 400,
 			Error{Message: "invalid JSON: invalid character 'd' looking for beginning of object key string", Want: wantJSON}},
 		{"no rule", postFault("application/json", "{}"), 400,

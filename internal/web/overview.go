@@ -27,6 +27,7 @@ func (s *Server) overview(w http.ResponseWriter, r *http.Request) error {
 	c := concludeSoFar(in.Report)
 	if q.Final {
 		c = concludeFinal(in.Report, s.o.Faults.Unfired())
+		c.EndSuite(&in.Report)
 	}
 	return writeJSON(w, http.StatusOK, overview.New(in, c.Result, c.failures(), parts))
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/web"
+	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
@@ -42,7 +43,7 @@ func TestPageWithClients(t *testing.T) {
 type page struct {
 	web.Browser
 	t      *testing.T
-	broker *fencepost.Broker
+	broker *kafkatest.Broker
 }
 
 func (p *page) check(err error) {
@@ -52,8 +53,8 @@ func (p *page) check(err error) {
 	}
 }
 
-func (p *page) start(options ...fencepost.Option) {
-	b, err := fencepost.Run(append(options, fencepost.HTTP("127.0.0.1:0"))...)
+func (p *page) start(options ...kafkatest.Option) {
+	b, err := kafkatest.Run(append(options, fencepost.HTTP("127.0.0.1:0"))...)
 	p.check(err)
 	p.t.Cleanup(func() { b.Close() })
 	p.broker = b
@@ -111,9 +112,9 @@ func (p *page) search(text string) {
 }
 
 func testSchemas(p *page) {
-	p.start(fencepost.Topic("orders", 1))
+	p.start(kafkatest.Topic("orders", 1))
 	p.Await(`document.getElementById("version").innerText !== "" && !document.getElementById("decode").checkVisibility()`)
-	p.start(fencepost.Topic("orders", 1), fencepost.Schema("orders=../schema/testdata/common/money.proto"))
+	p.start(kafkatest.Topic("orders", 1), fencepost.Schema("orders=../schema/testdata/common/money.proto"))
 	p.check(p.broker.Write(p.t.Context(), "orders", `{"cents": 499}`))
 	p.click("#records .record")
 	p.shows("#records .bytes", `{ "cents": 499 }`)
@@ -122,9 +123,9 @@ func testSchemas(p *page) {
 }
 
 func testTopics(p *page) {
-	options := []fencepost.Option{fencepost.Topic("orders", 3), fencepost.Topic("orders.DLT", 1)}
+	options := []kafkatest.Option{kafkatest.Topic("orders", 3), kafkatest.Topic("orders.DLT", 1)}
 	for i := range 250 {
-		options = append(options, fencepost.Topic(fmt.Sprintf("audit-%03d", i), 1))
+		options = append(options, kafkatest.Topic(fmt.Sprintf("audit-%03d", i), 1))
 	}
 	p.start(options...)
 	p.shows("#topic-list .hint", "and 52 more: use the filter")
@@ -143,7 +144,7 @@ func testTopics(p *page) {
 
 func testSearch(p *page) {
 	const keys = "#records td:nth-child(4)"
-	p.start(fencepost.Topic("orders", 3))
+	p.start(kafkatest.Topic("orders", 3))
 	p.produceOrders(90)
 	var newest []string
 	for i := range 20 {
@@ -174,7 +175,7 @@ func testSearch(p *page) {
 
 func testAborted(p *page) {
 	const keys = "#records td:has(time) + td"
-	p.start(fencepost.Topic("orders", 1))
+	p.start(kafkatest.Topic("orders", 1))
 	client := p.client(kgo.TransactionalID("t"), kgo.DefaultProduceTopic("orders"))
 	for i, end := range []kgo.TransactionEndTry{kgo.TryAbort, kgo.TryCommit} {
 		p.check(client.BeginTransaction())
@@ -201,7 +202,7 @@ func testTimesAndJSON(p *page) {
     ]
   }
 }`
-	p.start(fencepost.Topic("orders", 1))
+	p.start(kafkatest.Topic("orders", 1))
 	p.SetTimeZone("Asia/Kolkata")
 	defer p.SetTimeZone("")
 	long := strings.Repeat("x", 5000)
@@ -233,7 +234,7 @@ func testRecordLines(p *page) {
 	const trace = "00-0123456789abcdef0123456789abcdef-0123456789abcdef-01"
 	const heights = `[...document.querySelectorAll("#records tbody tr")].map((r) => r.offsetHeight)`
 	key := strings.Repeat("k", 300)
-	p.start(fencepost.Topic("orders", 1))
+	p.start(kafkatest.Topic("orders", 1))
 	p.produce(&kgo.Record{Topic: "orders", Value: []byte("short")}, &kgo.Record{
 		Topic: "orders", Key: []byte(key), Value: []byte(strings.Repeat("one\ntwo ", 100)),
 		Headers: []kgo.RecordHeader{{Key: "traceparent", Value: []byte(trace)}, {Key: "<b>"}},
@@ -257,7 +258,7 @@ func (p *page) consume(clientID string, n int) *kgo.Client {
 }
 
 func testShareGroup(p *page) {
-	p.start(fencepost.Topic("orders", 1), fencepost.GroupConfig("share.auto.offset.reset=earliest"))
+	p.start(kafkatest.Topic("orders", 1), kafkatest.GroupConfig("share.auto.offset.reset=earliest"))
 	p.produceOrders(1)
 	member := p.client(kgo.ShareGroup("mail"), kgo.ConsumeTopics("orders"), kgo.FetchMaxWait(50*time.Millisecond))
 	fetches := member.PollFetches(p.t.Context())
@@ -268,7 +269,7 @@ func testShareGroup(p *page) {
 }
 
 func testGroupsAndDoubts(p *page) {
-	p.start(fencepost.Topic("orders", 3), fencepost.Topic("orders.DLT", 1))
+	p.start(kafkatest.Topic("orders", 3), kafkatest.Topic("orders.DLT", 1))
 	p.produceOrders(9)
 	p.consume("billing-1", 9).Close() // without a commit
 	second := p.consume("billing-<2>", 9)
@@ -291,7 +292,7 @@ func testGroupsAndDoubts(p *page) {
 
 // testSkipped lets a consumer commit past two records that it was never sent.
 func testSkipped(p *page) {
-	p.start(fencepost.Topic("orders", 1))
+	p.start(kafkatest.Topic("orders", 1))
 	order := func(key string) *kgo.Record { return &kgo.Record{Topic: "orders", Key: []byte(key)} }
 	p.produce(order("o-0"))
 	consumer := p.consume("billing-1", 1)
@@ -307,7 +308,7 @@ func testCommand(p *page) {
 	scenario := filepath.Join(p.t.TempDir(), "it's $HOME.yaml")
 	p.check(os.WriteFile(scenario, []byte("topics: [\"orders:3\"]\nfaults: [delay 1ms before fetch]\n"), 0o600))
 	flags := []string{"--scenario", scenario, "--ignore", "*-changelog"}
-	p.start(fencepost.Seed(1<<63+1), fencepost.Scenario(scenario), fencepost.Ignore("*-changelog"), fencepost.CommandFlags(flags...))
+	p.start(kafkatest.Seed(1<<63+1), fencepost.Scenario(scenario), kafkatest.Ignore("*-changelog"), fencepost.CommandFlags(flags...))
 	const rule = "drop after produce client=\"a b\""
 	p.enter("rule", rule)
 	p.click("#add button[type=submit]")

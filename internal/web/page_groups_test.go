@@ -1,9 +1,11 @@
 package web_test
 
-import "github.com/fencepostmq/fencepost"
+import (
+	"github.com/fencepostmq/fencepost/kafkatest"
+)
 
 func testStoppedGroups(p *page) {
-	p.start(fencepost.Topic("orders", 3))
+	p.start(kafkatest.Topic("orders", 3))
 	p.produceOrders(3)
 	consumer := p.consume("billing-1", 3)
 	p.check(consumer.CommitUncommittedOffsets(p.t.Context()))

@@ -9,9 +9,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/fencepostmq/fencepost/internal/web"
+	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
@@ -73,7 +73,7 @@ func (p *page) openBatch(n int) {
 }
 
 func testBatchTransactions(p *page) {
-	p.start(fencepost.Topic("orders", 1))
+	p.start(kafkatest.Topic("orders", 1))
 	client := p.client(kgo.TransactionalID("t"), kgo.ManualFlushing())
 	p.check(client.BeginTransaction())
 	p.sendBatch(client, orders("orders", 0, 2))
@@ -94,7 +94,7 @@ func testBatchTransactions(p *page) {
 }
 
 func testRetryInLargerBatch(p *page) {
-	p.start(fencepost.Topic("orders", 1))
+	p.start(kafkatest.Topic("orders", 1))
 	p.addFault("error UNKNOWN_SERVER_ERROR after produce")
 	client := p.eager(kgo.DisableIdempotentWrite(), kgo.ManualFlushing())
 	p.sendBatch(client, orders("orders", 0, 1))
@@ -107,7 +107,7 @@ func testRetryInLargerBatch(p *page) {
 }
 
 func testEqualBatches(p *page) {
-	p.start(fencepost.Topic("orders", 1))
+	p.start(kafkatest.Topic("orders", 1))
 	client := p.client(kgo.DisableIdempotentWrite(), kgo.ManualFlushing())
 	for range 2 {
 		p.sendBatch(client, orders("orders", 0, 1))
@@ -117,11 +117,11 @@ func testEqualBatches(p *page) {
 }
 
 func testRetryAcrossRestart(p *page) {
-	options := []fencepost.Option{fencepost.Topic("orders", 1), fencepost.DataDir(p.t.TempDir())}
+	options := []kafkatest.Option{kafkatest.Topic("orders", 1), kafkatest.DataDir(p.t.TempDir())}
 	send := func() {
 		p.sendBatch(p.client(kgo.DisableIdempotentWrite(), kgo.ManualFlushing()), orders("orders", 0, 1))
 	}
-	first, err := fencepost.Run(options...)
+	first, err := kafkatest.Run(options...)
 	p.check(err)
 	p.broker = first
 	send()
@@ -137,7 +137,7 @@ func testRetryAcrossRestart(p *page) {
 }
 
 func testTransactionalLag(p *page) {
-	p.start(fencepost.Topic("orders", 1))
+	p.start(kafkatest.Topic("orders", 1))
 	client := p.client(kgo.TransactionalID("t"), kgo.ManualFlushing())
 	p.check(client.BeginTransaction())
 	p.sendBatch(client, orders("orders", 0, 2))
@@ -150,7 +150,7 @@ func testTransactionalLag(p *page) {
 
 func testOlderBatches(p *page) {
 	const rows = "#batches > li > details"
-	p.start(fencepost.Topic("orders", 1))
+	p.start(kafkatest.Topic("orders", 1))
 	client := p.client(kgo.ManualFlushing())
 	for i := range 205 {
 		p.sendBatch(client, orders("orders", i, i+1))
@@ -170,7 +170,7 @@ func testOlderBatches(p *page) {
 func testSeededHistory(p *page, seed uint64) {
 	random := rand.New(rand.NewPCG(seed, 0))
 	topics := []string{"audit", "invoices", "orders"}
-	p.start(fencepost.Seed(seed), fencepost.Topic(topics[0], 1), fencepost.Topic(topics[1], 1), fencepost.Topic(topics[2], 1))
+	p.start(kafkatest.Seed(seed), kafkatest.Topic(topics[0], 1), kafkatest.Topic(topics[1], 1), kafkatest.Topic(topics[2], 1))
 	isOpen := false
 	for _, topic := range topics {
 		switch random.IntN(3) {

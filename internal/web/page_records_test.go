@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/web"
+	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
@@ -54,7 +54,7 @@ func (p *page) beginWith(id string, records []*kgo.Record) func(kgo.TransactionE
 
 func testOpenTransaction(p *page) {
 	const states = "#records td:has(+ td time)"
-	p.start(fencepost.Topic("orders", 2))
+	p.start(kafkatest.Topic("orders", 2))
 	p.beginWith("billing", ordersWithKeys("a", 1))(kgo.TryAbort)
 	end := p.beginWith("<b>slow", ordersWithKeys("b", 1))
 	p.beginWith("billing", ordersWithKeys("c", 1))(kgo.TryCommit)
@@ -71,7 +71,7 @@ func testOpenTransaction(p *page) {
 }
 
 func testCommittedBeforeAborted(p *page) {
-	p.start(fencepost.Topic("orders", 1))
+	p.start(kafkatest.Topic("orders", 1))
 	p.beginWith("billing", ordersWithKeys("commit", 5))(kgo.TryCommit)
 	p.beginWith("billing", ordersWithKeys("abort", 25))(kgo.TryAbort)
 	p.click("#committed")
@@ -98,7 +98,7 @@ func testCompactedPages(p *page) {
 }
 
 func testRecordsOfOldBatch(p *page) {
-	p.start(fencepost.Topic("orders", 1))
+	p.start(kafkatest.Topic("orders", 1))
 	p.produce(ordersWithKeys("old", 1)...)
 	admin := kadm.NewClient(p.client())
 	_, err := admin.DeleteTopic(p.t.Context(), "orders")

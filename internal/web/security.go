@@ -98,22 +98,47 @@ func isLoopback(address string) bool {
 	return err == nil && ip.Unmap().IsLoopback()
 }
 
-// authenticate asks for the credentials of a Kafka user if the server listens beyond loopback and the
-// brokers ask for them, too.
-func (s *Server) authenticate(next http.Handler) http.Handler {
-	if s.o.HasPassword == nil {
-		return next
-	}
+// anonymous is Kafka's name for a client that has not authenticated.
+const anonymous = "ANONYMOUS"
+
+// authenticate applies the brokers' own rules if the server listens beyond loopback: it asks for the credentials of a Kafka user if they do.
+// No ACL describes a request of this server, so with ACLs only a superuser may send those for which isPrivileged reports true.
+func (s *Server) authenticate(next http.Handler, isPrivileged func(*http.Request) bool) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		user, password, _ := r.BasicAuth()
-		if isLoopback(listenerAddr(r)) || s.o.HasPassword(user, password) {
+		if isLoopback(listenerAddr(r)) {
 			next.ServeHTTP(w, r)
 			return
 		}
-		w.Header().Set("WWW-Authenticate", `Basic realm="fencepost", charset="UTF-8"`)
-		(&Error{Status: http.StatusUnauthorized, Message: "wrong user or password", Want: "those of a Kafka client, as in http://USER:PASSWORD@" + r.Host}).write(w)
+		user, ok := s.userOf(r)
+		if !ok {
+			w.Header().Set("WWW-Authenticate", `Basic realm="fencepost", charset="UTF-8"`)
+			(&Error{Status: http.StatusUnauthorized, Message: "wrong user or password", Want: "those of a Kafka client, as in http://USER:PASSWORD@" + r.Host}).write(w)
+			return
+		}
+		hasACLs := s.o.IsSuperuser != nil
+		if hasACLs && isPrivileged(r) && !s.o.IsSuperuser(user) {
+			(&Error{
+				Status:  http.StatusForbidden,
+				Message: fmt.Sprintf("ACLs are on, and %q is no superuser", "User:"+user),
+				Want:    "a user that the broker config super.users lists",
+			}).write(w)
+			return
+		}
+		next.ServeHTTP(w, r)
 	})
 }
+
+// userOf returns the Kafka user who has sent a request. ok is false if the password is wrong.
+func (s *Server) userOf(r *http.Request) (user string, ok bool) {
+	if s.o.HasPassword == nil {
+		return anonymous, true // nothing proves a name in the request
+	}
+	user, password, _ := r.BasicAuth()
+	return user, s.o.HasPassword(user, password)
+}
+
+// needsSuperuser reports whether a request of the API is privileged. A health check shows no record and changes nothing.
+func needsSuperuser(r *http.Request) bool { return r.URL.Path != "/healthz" }
 
 type listenerKey struct{}
 

@@ -134,7 +134,7 @@ func TestSecurityHeaders(t *testing.T) {
 func TestAuthenticate(t *testing.T) {
 	s := newHarness(t).server
 	s.o.HasPassword = func(user, password string) bool { return user == "app" && password == "secret" }
-	handler := s.authenticate(newRouter(s.routes()))
+	handler := s.authenticate(newRouter(s.routes()), needsSuperuser)
 	for _, tt := range []struct {
 		name, listener, user, password string
 		status                         int

@@ -74,6 +74,7 @@ type Options struct {
 	Advertise   func(address string) error                        // changes the address that Kafka clients get
 	Advertises  func(host string) bool                            // reports whether Kafka clients get this host
 	HasPassword func(user, password string) bool                  // nil if clients need not authenticate
+	IsSuperuser func(user string) bool                            // nil if ACLs are off
 	SetUser     func(name, password string)                       // changes the password of a Kafka user
 	RemoveUser  func(name string) error
 	Topics      func() []Topic
@@ -112,15 +113,16 @@ func New(o Options) *Server {
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	s.metrics = newMetrics(&s.o)
 	router := sync.OnceValue(func() http.Handler { return newRouter(s.routes()) }) // Kafka clients need not wait for it
-	s.handler = s.secure(s.authenticate(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { router().ServeHTTP(w, r) })))
+	s.handler = s.secure(s.authenticate(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { router().ServeHTTP(w, r) }), needsSuperuser))
 	s.http = newHTTPServer(s.handler, o.Log)
 	return s
 }
 
-// NewFor returns a server for another handler, with the limits and the access rules of the API. Of the options, it uses Advertises, HasPassword and Log.
-func NewFor(h http.Handler, o Options) *Server {
+// NewFor returns a server for another handler, with the limits and the access rules of the API. With ACLs, isPrivileged says which requests need a superuser.
+// Of the options, it uses Advertises, HasPassword, IsSuperuser and Log.
+func NewFor(h http.Handler, isPrivileged func(*http.Request) bool, o Options) *Server {
 	s := &Server{o: o, cancel: func() {}}
-	s.http = newHTTPServer(s.secure(s.authenticate(h)), o.Log)
+	s.http = newHTTPServer(s.secure(s.authenticate(h, isPrivileged)), o.Log)
 	return s
 }
 

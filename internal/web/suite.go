@@ -13,6 +13,10 @@ import (
 type Suite interface {
 	// BeforeOwnRule is called before the test adds a rule.
 	BeforeOwnRule(fault.Rule)
+	// Sharing returns the rules that the test shares with the suite.
+	Sharing() verdict.Sharing
+	// Count takes the counts of the test's verdict, which may be nil. It reports whether that verdict covers all tests.
+	Count(*verdict.SuiteCounts) (isWholeSuite bool)
 	// Unfired returns the rules that had to fire in the test, and did not.
 	Unfired() []fault.Status
 	// MayWriteNothing reports whether the test can pass without any record.
@@ -29,10 +33,24 @@ const (
 	nothingSent     = "no client has sent a request, so nothing was checked: do the clients use this broker?\n" + expectNoRecords
 )
 
+// EndSuite adds the last line of a whole suite, which is undecided if it has tested no retry. It does nothing for a single run.
+func (c *Conclusion) EndSuite(r *verdict.Report) {
+	if r.Suite == nil {
+		return
+	}
+	c.Details += r.Suite.String() + "\n"
+	if why := verdict.WhySuiteTestedNothing(r); why != "" && c.Result == verdict.ResultPassed {
+		c.Result, c.Why = verdict.ResultUndecided, why
+	}
+}
+
 // testVerdict returns the final verdict on one test of a suite.
 func (s *Server) testVerdict(r verdict.Report, strict bool) Verdict {
 	unfired := s.o.Suite.Unfired()
 	c := concludeFinal(r, unfired)
+	if s.o.Suite.Count(r.Suite) {
+		c.EndSuite(&r)
+	}
 	if !lacksRecords(&r) || len(unfired) > 0 {
 		return NewVerdict(r, c)
 	}

@@ -85,6 +85,7 @@ func concludeFinal(r verdict.Report, unfired []fault.Status) Conclusion {
 		c.Fail(verdict.AllIgnored)
 	case lacksRecords(&r):
 		c.Fail(cmp.Or(verdict.Denial(&r), "do the clients use this broker?"))
+	case r.Suite != nil: // a test may abort all its transactions on purpose
 	case c.Result == verdict.ResultPassed && !r.Stored():
 		c.Fail(verdict.NothingStored)
 	}
@@ -120,6 +121,9 @@ func (s *Server) verdict(w http.ResponseWriter, r *http.Request) error {
 	if language != "" && !slices.Contains(verdict.Languages(), language) {
 		return badRequest(fmt.Sprintf("invalid language %q", language), "one of "+shortList(verdict.Languages()), "")
 	}
+	if isTest && s.o.Suite != nil {
+		q = verdict.WithSharing(q, s.o.Suite.Sharing())
+	}
 	extendDeadline(w, q.Wait)
 	report, err := s.computeVerdict(r.Context(), q)
 	if err != nil {
@@ -135,7 +139,9 @@ func (s *Server) verdict(w http.ResponseWriter, r *http.Request) error {
 	case isTest && s.o.Suite != nil:
 		v = s.testVerdict(report, q.Strict)
 	default:
-		v = NewVerdict(report, concludeFinal(report, s.o.Faults.Unfired()))
+		c := concludeFinal(report, s.o.Faults.Unfired())
+		c.EndSuite(&report)
+		v = NewVerdict(report, c)
 	}
 	for i := range v.Topics {
 		all := &v.Topics[i].Findings

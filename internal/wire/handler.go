@@ -108,6 +108,8 @@ type Batch struct {
 	// WasAcknowledged means that the batch has no producer id, and the client has got a success for the last attempt with the same
 	// bytes. So the program has written equal records again. The journal sets it.
 	WasAcknowledged bool
+	// WasStored means that the batch has a producer id, and the broker has stored an earlier attempt. The journal sets it.
+	WasStored bool
 	// RepeatsRecords means that the client has sent one of the records before, without an acknowledgement.
 	// The fault injector sets it, and only if a rule needs it.
 	RepeatsRecords bool

@@ -267,6 +267,17 @@ func (s *Server) Connections() (open, total int64) {
 	return int64(len(s.conns)), s.nextID.Load()
 }
 
+// OpenConnections returns the ids of the connections that are open.
+func (s *Server) OpenConnections() map[int64]bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	ids := make(map[int64]bool, len(s.conns))
+	for c := range s.conns {
+		ids[c.ID] = true
+	}
+	return ids
+}
+
 // hostAndPort returns the parts of a local address. That of a pipe has no port, and its clients
 // need none, because they have their own dialer.
 func hostAndPort(a net.Addr) (string, int32) {

@@ -73,7 +73,7 @@ func NewCluster(opts ...Opt) (*Cluster, error) {
 // An errorInGo names options in place of flags.
 type errorInGo struct{ error }
 
-func (e errorInGo) Error() string { return verdict.SentenceInGo(e.error.Error(), "kafkatest") }
+func (e errorInGo) Error() string { return verdict.SentenceInGo(e.error.Error()) }
 func (e errorInGo) Unwrap() error { return e.error }
 
 // MustCluster is NewCluster with a panic in place of an error.

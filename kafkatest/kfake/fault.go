@@ -7,6 +7,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/fencepostmq/fencepost/internal/fault"
 	"github.com/fencepostmq/fencepost/internal/wire"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -61,10 +62,12 @@ type faults struct {
 }
 
 // Fault adds faults. If several match the same thing, the one that was added first applies. No fault sees a request that a
-// control function has handled. A fault that does more than observe replaces the rules of [kafkatest.RunSuite] in this cluster.
+// control function has handled. A fault replaces the rules of [kafkatest.RunSuite] in this cluster if both can hit one request.
 func (c *Cluster) Fault(added ...Fault) *FaultHandle {
-	if slices.ContainsFunc(added, func(f Fault) bool { return !f.Observe }) {
-		c.server.Faults.Unshare()
+	for i := range added {
+		for _, rule := range added[i].asRules() {
+			c.server.Faults.UnshareFor(rule)
+		}
 	}
 	fs := &c.faults
 	h := &FaultHandle{of: fs}
@@ -82,6 +85,25 @@ func (c *Cluster) Fault(added ...Fault) *FaultHandle {
 	}
 	fs.list.Store(&list)
 	return h
+}
+
+// asRules returns rules that match all requests that the fault can hit.
+func (f *Fault) asRules() (all []fault.Rule) {
+	if f.Observe {
+		return nil
+	}
+	names := func(name string) []string {
+		return slices.DeleteFunc([]string{name}, func(s string) bool { return s == "" })
+	}
+	rule := fault.Rule{Action: fault.Error, API: fault.AllAPIs, Topic: names(f.Topic), Group: names(f.Group), Txn: names(f.TxnID)}
+	if len(f.Keys) == 0 {
+		return []fault.Rule{rule}
+	}
+	for _, key := range f.Keys {
+		rule.API = key.Int16()
+		all = append(all, rule)
+	}
+	return all
 }
 
 // Hits counts the requests that the faults have hit, once for each fault.

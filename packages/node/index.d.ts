@@ -129,12 +129,14 @@ export interface SweepOptions extends Pick<Options, 'faults' | 'brokers' | 'seed
   calls?: string | string[]
   /** The header that makes two calls one. */
   callsKey?: string
-  /** The names of the dependencies on Redis whose keys are always compared. With a placeholder in a URL of Redis or MySQL, it also makes the copy. */
+  /** The names of the dependencies on Redis whose keys are outputs and no cache. With a placeholder in a URL of Redis or MySQL, it also makes the copy. */
   copy?: string | string[]
-  /** Whether the program reaches only the servers of its run, which needs Linux. The default is true, unless FENCEPOST_CONFINE is false. */
+  /** Whether the program reaches only the servers of its run, and changes only its own files. That needs Linux. The default is true, unless FENCEPOST_CONFINE is false. */
   confine?: boolean
   /** What the program may also reach: HOST:PORT, or the path of a unix socket. */
   mayConnect?: string | string[]
+  /** The real folders and files that the program may change, which all runs then share. */
+  mayWrite?: string | string[]
   /** The topics, groups and transactional ids that the runs may change, although the real cluster of `--upstream` had them before. */
   mayChange?: string | string[]
   /** Whether each run may write to data that has no copy: roles, other databases, foreign tables and dblink. */

@@ -105,6 +105,15 @@ func suggestName(name string, known []string) string {
 	return texts.Suggest(strings.TrimPrefix(strings.TrimPrefix(dotted, "kafka."), "cfg."), known)
 }
 
+// Warnings names all settings that have no effect. hasACLs says that something else has turned the authorizer on.
+func Warnings(settings []string, hasACLs bool) []string {
+	all := []string{Warning(settings)}
+	if !hasACLs {
+		all = append(all, NewStatic(settings).AuthorizerWarning())
+	}
+	return slices.DeleteFunc(all, func(warning string) bool { return warning == "" })
+}
+
 // Warning names the valid settings without an effect, or returns "". It has no values, because one may be a password.
 func Warning(settings []string) string {
 	var names []string

@@ -1,4 +1,4 @@
-// Package launch turns a cell into the options of its broker, for every sweep.
+// Package launch turns a cell into the options of its broker, and counts what that broker has got, for every sweep.
 package launch
 
 import (

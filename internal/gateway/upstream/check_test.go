@@ -5,13 +5,13 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/gateway/upstream"
+	"github.com/fencepostmq/fencepost/kafkatest"
 )
 
 func TestCheck(t *testing.T) {
-	b := fencepost.RunT(t, fencepost.Brokers(2), fencepost.TLS(), fencepost.SASL("app", "secret"), fencepost.Topic("orders", 3),
-		fencepost.Listen("127.0.0.1:0"), fencepost.Listen("127.0.0.1:0=127.0.0.1:1"))
+	b := kafkatest.RunT(t, kafkatest.Brokers(2), kafkatest.TLS(), kafkatest.SASL("app", "secret"), kafkatest.Topic("orders", 3),
+		kafkatest.Listen("127.0.0.1:0"), kafkatest.Listen("127.0.0.1:0=127.0.0.1:1"))
 	file := write(t, "client.properties", "security.protocol=SASL_SSL\nssl.ca.location="+b.CAFile()+"\n"+login)
 	check := func(t *testing.T, address string) *upstream.Report {
 		t.Helper()

@@ -15,18 +15,18 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/gateway/upstream"
 	"github.com/fencepostmq/fencepost/internal/server/listener/certificate"
+	"github.com/fencepostmq/fencepost/kafkatest"
 )
 
 const login = "sasl.mechanism=SCRAM-SHA-256\nsasl.username=app\nsasl.password=secret\n"
 
 func TestConnect(t *testing.T) {
-	secure := fencepost.RunT(t, fencepost.TLS(), fencepost.SASL("app", "secret"))
-	encrypted := fencepost.RunT(t, fencepost.TLS())
-	authenticated := fencepost.RunT(t, fencepost.SASL("app", "secret"))
-	plain := fencepost.RunT(t)
+	secure := kafkatest.RunT(t, kafkatest.TLS(), kafkatest.SASL("app", "secret"))
+	encrypted := kafkatest.RunT(t, kafkatest.TLS())
+	authenticated := kafkatest.RunT(t, kafkatest.SASL("app", "secret"))
+	plain := kafkatest.RunT(t)
 	otherName, otherCA := runAs(t, "kafka-1")
 	web := httptest.NewServer(http.NotFoundHandler())
 	t.Cleanup(web.Close)
@@ -132,7 +132,7 @@ func runAs(t *testing.T, host string) (address, caFile string) {
 	t.Helper()
 	ca, c := issue(t, host)
 	chain, key := pemFiles(t, c)
-	b := fencepost.RunT(t, fencepost.TLS(chain, key))
+	b := kafkatest.RunT(t, kafkatest.TLS(chain, key))
 	return b.Addr(), write(t, "ca.pem", string(ca.PEM()))
 }
 
@@ -160,7 +160,7 @@ func pemFiles(t *testing.T, c *tls.Certificate) (chain, key string) {
 }
 
 func TestDialOwnPort(t *testing.T) {
-	config, address := new(upstream.Config), fencepost.RunT(t).Addr()
+	config, address := new(upstream.Config), kafkatest.RunT(t).Addr()
 	conn, err := config.DialAdvertised(t.Context(), address, func(*net.TCPAddr) bool { return false })
 	if err != nil {
 		t.Fatal(err)

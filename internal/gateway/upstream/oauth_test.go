@@ -7,8 +7,8 @@ import (
 	"net/http/httptest"
 	"testing"
 
-	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/gateway/upstream"
+	"github.com/fencepostmq/fencepost/kafkatest"
 )
 
 // TestOAuth gets a token from an identity provider and authenticates with it.
@@ -26,7 +26,7 @@ func TestOAuth(t *testing.T) {
 		fmt.Fprintf(w, `{"access_token": "%s.%s.", "token_type": "bearer"}`, encode([]byte(`{"alg":"none"}`)), encode([]byte(claims)))
 	}))
 	t.Cleanup(provider.Close)
-	b := fencepost.RunT(t, fencepost.SASL("app", ""))
+	b := kafkatest.RunT(t, kafkatest.SASL("app", ""))
 	common := "security.protocol=SASL_PLAINTEXT\nsasl.mechanism=OAUTHBEARER\nsasl.oauthbearer.token.endpoint.url=" + provider.URL + "\n"
 	for _, c := range []struct{ name, properties, problem string }{
 		{"librdkafka", "sasl.oauthbearer.method=oidc\nsasl.oauthbearer.client.id=app\nsasl.oauthbearer.client.secret=secret\nsasl.oauthbearer.scope=kafka", ""},

@@ -8,6 +8,7 @@ import (
 
 	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/gateway/upstream"
+	"github.com/fencepostmq/fencepost/kafkatest"
 	"go.uber.org/zap"
 	"go.uber.org/zap/zaptest/observer"
 )
@@ -29,7 +30,7 @@ func connect(t *testing.T, properties, address string) error {
 }
 
 func TestAsEditorsSaveIt(t *testing.T) {
-	b := fencepost.RunT(t, fencepost.SASL("app", "grün"), fencepost.SASL("smile", "🙂"))
+	b := kafkatest.RunT(t, kafkatest.SASL("app", "grün"), kafkatest.SASL("smile", "🙂"))
 	const file = plainLogin + "gr\\\n  ün\n"
 	var wide []byte
 	for _, u := range utf16.Encode([]rune("\ufeff" + strings.ReplaceAll(file, "\n", "\r\n"))) {
@@ -53,11 +54,11 @@ func TestAsEditorsSaveIt(t *testing.T) {
 func TestUnusedFile(t *testing.T) {
 	spring := "spring.kafka.properties." + strings.ReplaceAll(plainLogin, "\n", "\nspring.kafka.properties.") + "secret"
 	const problem, try = "client.properties has no setting that fencepost uses", `without "spring.kafka.properties."`
-	checkError(t, connect(t, spring, fencepost.RunT(t, fencepost.SASL("app", "secret")).Addr()), problem, try)
+	checkError(t, connect(t, spring, kafkatest.RunT(t, kafkatest.SASL("app", "secret")).Addr()), problem, try)
 
-	file, address := write(t, "client.properties", spring), fencepost.RunT(t, fencepost.Topic("orders", 1)).Addr()
+	file, address := write(t, "client.properties", spring), kafkatest.RunT(t, kafkatest.Topic("orders", 1)).Addr()
 	core, warnings := observer.New(zap.WarnLevel)
-	fencepost.RunT(t, fencepost.Upstream(address, file), fencepost.Log(zap.New(core)))
+	kafkatest.RunT(t, fencepost.Upstream(address, file), kafkatest.Log(zap.New(core)))
 	if warnings.FilterMessage("the properties file has no effect").Len() != 1 {
 		t.Errorf("got the warnings %v", warnings.All())
 	}

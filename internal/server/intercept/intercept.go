@@ -36,6 +36,9 @@ type hook struct {
 
 // A Handler passes requests through its functions. Its methods may be called from any goroutine.
 type Handler struct {
+	// OnFailure gets the error of Err when it happens. It may be nil, and has to be set before the first function is added.
+	OnFailure func(error)
+
 	next      wire.Handler
 	topicName func(id [16]byte) string
 
@@ -104,7 +107,9 @@ func (h *Handler) Err() error {
 
 // fail records a mistake of a function, and returns it.
 func (h *Handler) fail(err error) error {
-	h.failure.CompareAndSwap(nil, &err)
+	if isFirst := h.failure.CompareAndSwap(nil, &err); isFirst && h.OnFailure != nil {
+		h.OnFailure(err)
+	}
 	return err
 }
 

@@ -2,8 +2,8 @@ package listener
 
 import (
 	"github.com/fencepostmq/fencepost/internal/cluster"
-	"github.com/fencepostmq/fencepost/internal/fault"
 	"github.com/fencepostmq/fencepost/internal/wire"
+	"github.com/twmb/franz-go/pkg/kmsg"
 	"go.uber.org/zap"
 )
 
@@ -23,10 +23,24 @@ func (h *Host) countMove(err error) error {
 // CheckMove implements fault.Cluster.
 func (h *Host) CheckMove() error {
 	_, err := h.backend.Memory("move")
-	if err == nil && len(h.backend.Nodes()) == 1 {
-		return fault.ErrOneBroker
-	}
 	return err
+}
+
+// HasOneBroker implements fault.Cluster.
+func (h *Host) HasOneBroker() bool { return len(h.backend.Nodes()) == 1 }
+
+// Reelect implements fault.Cluster.
+func (h *Host) Reelect(tp wire.TopicPartition) {
+	if memory, err := h.backend.Memory("an election"); err == nil {
+		memory.Reelect(tp.Topic, tp.Partition)
+	}
+}
+
+// NameLeaders implements fault.Cluster.
+func (h *Host) NameLeaders(req *wire.Request, resp *kmsg.ProduceResponse) {
+	if memory, err := h.backend.Memory("a leader hint"); err == nil {
+		memory.NameLeaders(req, resp)
+	}
 }
 
 // CrashNode implements fault.Cluster.

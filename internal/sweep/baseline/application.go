@@ -38,6 +38,9 @@ type Application struct {
 	Promise   func(sink string) (mayDuplicate, isStrict bool)
 
 	others *expectedRuns
+
+	wide    *Application // the same with the unnamed outputs, or nil
+	varying []string     // see Unnamed
 }
 
 // LearnedFrom returns what the first run of an application has shown.
@@ -118,12 +121,18 @@ func responseText(r httpfile.Request, x recording.Exchange) string {
 
 // CalibrateApplication compares two runs without faults. learned is what the first run has shown.
 func CalibrateApplication(learned *Baseline, x, y *recording.Recording) (*Baseline, error) {
-	s, first := learned.Spec, learned.First
+	return withUnnamed(learned.Spec, x, y, func(see seeing) (*Baseline, error) {
+		return calibrateApplication(learned, see(learned.First), see(x), see(y))
+	})
+}
+
+func calibrateApplication(learned *Baseline, first, x, y *recording.Recording) (*Baseline, error) {
+	s := learned.Spec
 	b := &Baseline{
 		Spec: s, Program: spec.Application, Survey: *x.Survey, Run: x.Name, Length: time.Duration(x.Seconds * float64(time.Second)), Cost: x.Survey.Usage,
 		Profile: profileOf(s, spec.Application, x), Pace: learned.Pace, Notes: note.WithoutFaults(spec.Application, x, first), First: first, Usual: story.NewRun(x.Acts, &x.Trace),
 	}
-	b.Profile.Calls = first.Survey.Calls
+	b.Profile.Calls, b.effects = first.Survey.Calls, x.Outputs[compare.Effects]
 	b.UsualLog.Add(first.Log, x.Log, y.Log)
 	b.UnknownTopicLine = loggedUnknownTopic(x, y)
 	b.Survey.OtherServers = slices.DeleteFunc(first.Survey.OtherServers, func(a string) bool { return strings.Contains(a, "{port") })
@@ -137,7 +146,7 @@ func CalibrateApplication(learned *Baseline, x, y *recording.Recording) (*Baseli
 		Tables: rules.Tables, Requests: s.RequestsAsInput(),
 	})
 	if d, ok := errors.AsType[*compare.Disagreement](err); ok {
-		return nil, withEvidence(applicationDisagreement(d), x, y)
+		return nil, DisagreementError{error: varyingSink{withEvidence(applicationDisagreement(d), x, y), d.Sink}}
 	}
 	a := &Application{Requests: s.RequestFile.Requests, Comparer: comparer, Usual: x, Promise: b.PromiseOf, others: &expectedRuns{runs: map[string]*Expected{}}}
 	a.Whole = a.newExpected(x)
@@ -160,6 +169,8 @@ func CalibrateApplication(learned *Baseline, x, y *recording.Recording) (*Baseli
 		return nil, noRequestWorks(s, x, "without faults no request has both a status below 400 and an effect")
 	}
 	b.Outputs, b.Trivia = a.describe(b.Profile.Requests), triviaOf(x)
+	b.findChosenTopics(x, y)
+	b.findUnorderedFields(x, y)
 	b.Notes = append(b.Notes, note.OfRequests(s, x)...)
 	b.findWrites(x, y)
 	b.Notes = slices.Concat(b.Notes, a.noEffectNotes(), b.describeBackground(x), b.noRecordNotes())
@@ -178,7 +189,7 @@ func checkStatuses(s *spec.Spec, x, y *recording.Recording) error {
 		if b := y.Requests.Exchanges[i]; a.Status != b.Status {
 			err := fmt.Errorf("two runs without faults disagree: %s, and in the other run it %s\n%s", responseText(s.RequestFile.Requests[i], a), b, phrase.Indent(
 				strings.Join(help, "\n")))
-			return withEvidence(err, x, y)
+			return DisagreementError{error: withEvidence(err, x, y)}
 		}
 	}
 	return nil

@@ -36,6 +36,7 @@ type Baseline struct {
 	Uncompared        []UncomparedTable
 	IdleFiles         []IdleFile
 	UnknownTopicLine  string // see loggedUnknownTopic
+	Partitions        ChosenPartitions
 
 	Spec    *spec.Spec
 	Program spec.ProgramKind
@@ -59,6 +60,8 @@ type Baseline struct {
 	Effective []int              // the input records with all effects
 	Outputs   []string           // see Result.WithoutFaults
 
+	effects []compare.Record // the lines of --effects in the run that Survey is from
+
 	Stepwise *Stepwise // nil unless an output has snapshots
 	Unseen   []UnseenSink
 	watched  []string // the sinks that get snapshots
@@ -66,7 +69,9 @@ type Baseline struct {
 
 	App *Application // in place of those, with --requests
 
-	OtherKeys     []string     // the tables of the keys of Redis that are no outputs
+	Unnamed Unnamed
+	IsWide  bool // see Widen
+
 	Expiring      []string     // the tables from which the program deletes rows by their age
 	Finished      compare.Run  // the final rows of each table that the program polls
 	TransitTopics []string     // the topics through which records only pass
@@ -89,12 +94,18 @@ type Baseline struct {
 	leftOut       map[int]bool // the Tail of both runs
 	transitTables []string
 	writeCounts   map[string]writeCounts       // by sink
-	otherKeys     map[string][]string          // see findOtherKeys
 	groups        map[trace.Partition][]string // that commit, see commonGroups
 }
 
 // Calibrate compares two runs without faults. They may be the same for a program that ends and whose outputs are not compared.
 func Calibrate(s *spec.Spec, program spec.ProgramKind, a, b *recording.Recording) (*Baseline, error) {
+	if a == b {
+		return calibrate(s, program, a, b)
+	}
+	return withUnnamed(s, a, b, func(see seeing) (*Baseline, error) { return calibrate(s, program, see(a), see(b)) })
+}
+
+func calibrate(s *spec.Spec, program spec.ProgramKind, a, b *recording.Recording) (*Baseline, error) {
 	x, y := a.Survey.Pace, b.Survey.Pace
 	base := &Baseline{
 		Spec: s.LabelledBy(a.Outputs), Program: program, Survey: *a.Survey, Run: a.Name, Length: time.Duration(a.Seconds * float64(time.Second)), Cost: a.Survey.Usage,
@@ -109,13 +120,13 @@ func Calibrate(s *spec.Spec, program spec.ProgramKind, a, b *recording.Recording
 		base.Survey.OtherServers = text.AppendNew(slices.Clip(base.Survey.OtherServers), address)
 	}
 	base.Usual, base.UsualFed = story.NewRun(a.Acts, &a.Trace), a.Fed
-	base.usualInputs = a.Trace.Inputs
+	base.usualInputs, base.effects = a.Trace.Inputs, a.Outputs[compare.Effects]
 	base.UsualLog.Add(a.Log, b.Log)
 	base.UnknownTopicLine = loggedUnknownTopic(a, b)
 	base.CommitsOneShort = endsOneShort(a) && endsOneShort(b)
 	base.NeverCommits = len(a.Trace.Commits)+len(b.Trace.Commits) == 0
-	base.findOtherKeys(a, b)
 	base.groups, base.Profile.HasSilentGroup = commonGroups(a, b)
+	base.findChosenTopics(a, b)
 	if a == b {
 		return base, nil
 	}
@@ -129,6 +140,7 @@ func Calibrate(s *spec.Spec, program spec.ProgramKind, a, b *recording.Recording
 	if err := base.setReference(a, b); err != nil && base.Compares() { // otherwise the verdict decides alone
 		return nil, err
 	}
+	base.findUnorderedFields(a, b)
 	if program == spec.Service {
 		base.Uncompared, base.IdleFiles = base.uncomparedTables(a), base.idleFiles(a, b)
 		base.findWriteCounts(b)
@@ -209,9 +221,12 @@ func (b *Baseline) setReference(x, y *recording.Recording) error {
 	rules := b.rules(x)
 	reference, err := compare.NewReference(rules, x.Outputs, y.Outputs)
 	if d, ok := errors.AsType[*compare.Disagreement](err); ok {
-		return DisagreementError{withEvidence(b.disagreement(d, x, y), x, y), splitsGroups(b.Spec.Input, x)}
+		return DisagreementError{varyingSink{withEvidence(b.disagreement(d, x, y), x, y), d.Sink}, splitsGroups(b.Spec.Input, x)}
 	}
 	if err := b.checkSinks(reference.Sinks(), x); err != nil {
+		return err
+	}
+	if err := b.checkEffectsAreNew(reference.Sinks(), x); err != nil {
 		return err
 	}
 	b.Reference, b.Effective = reference, reference.Effective()
@@ -248,7 +263,11 @@ func hasMethod(r *compare.Reference, m compare.Method) bool {
 // checkSinks returns an error if nothing is compared, or if a flag names an output that the program does not have.
 func (b *Baseline) checkSinks(sinks []compare.Sink, r *recording.Recording) error {
 	if !slices.ContainsFunc(sinks, func(s compare.Sink) bool { return s.Method != compare.NotAtAll }) {
-		return SharedStateError{NoEffectError{b.noEffect(r), len(r.OtherKeys) > 0}}
+		return SharedStateError{NoEffectError{b.noEffect(r)}}
+	}
+	sinks = slices.Clip(sinks)
+	for _, sink := range slices.Sorted(maps.Keys(r.Unnamed.Outputs)) {
+		sinks = append(sinks, compare.Sink{Name: sink})
 	}
 	var names []string
 	for _, s := range sinks {
@@ -273,10 +292,7 @@ func (b *Baseline) checkSinks(sinks []compare.Sink, r *recording.Recording) erro
 }
 
 // A NoEffectError says that no output can be compared.
-type NoEffectError struct {
-	error
-	HasOtherKeys bool // of Redis, which may be the outputs
-}
+type NoEffectError struct{ error }
 
 // A DisagreementError says that the two runs without faults have different outputs.
 type DisagreementError struct {
@@ -334,7 +350,7 @@ func (b *Baseline) noEffect(r *recording.Recording) error {
 	case b.Spec.Effects != "":
 		hint = "does --effects look where the program writes?"
 	case len(b.Spec.DependencySpecs) > 0:
-		hint = "does it take its server from the variable of --dependency? Only the tables of a copied database and the requests of --calls are read; for others, use --effects"
+		hint = "does it take its server from the variable of --dependency? Only the tables of a copied database and the HTTP calls with the id of a record are read; for others, use --effects"
 	}
 	if len(b.Survey.ExpiringKeys) > 0 {
 		hint = "keys of Redis with a time to live are not compared; " + hint

@@ -186,6 +186,9 @@ func (a *Application) Deviation(plan trial.Trial) string {
 
 // Add stores a run of Plans, unless it has one with that plan.
 func (a *Application) Add(r *recording.Recording) {
+	if a.wide != nil && r.Unnamed.Outputs != nil {
+		a.wide.Add(r.WithUnnamed(a.varying))
+	}
 	o, key, e := a.others, keyOf(trial.Trial{LeftOut: r.LeftOut, Pair: r.Pair}), a.newExpected(r)
 	o.mu.Lock()
 	defer o.mu.Unlock()

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 	"unicode"
 
@@ -74,27 +75,51 @@ func (b *Baseline) partitionLag(r *recording.Recording) []trial.InputLag {
 	return nil
 }
 
-// SplitLags returns a lag for each partition with a keyless record that a related one can overtake, because the sweep has put that into another
+// SplitLags returns a lag for each partition with a record that a related one can overtake, because the sweep has put that into another
 // partition. One lag is not enough: it overtakes the order of a payment only if the order is in its partition.
 func (b *Baseline) SplitLags() (lags []trial.InputLag) {
 	in := b.Spec.Input
-	type group struct{ first, end int } // a file that waits for the one before overtakes none of its records
-	earlier := map[group][]int32{}
-	for record, first := range in.Groups() {
-		g, own := group{first, in.EndOfFile(record)}, b.UsualFed[record].Partition.Partition
-		topic := in.Index.Input(record).Topic
-		for _, partition := range earlier[g] {
-			isKnown := slices.ContainsFunc(lags, func(l trial.InputLag) bool { return l.Topic == topic && l.Partition == partition })
-			if partition != own && !isKnown {
-				lags = append(lags, trial.InputLag{Topic: topic, Partition: partition})
+	type relation struct {
+		topic, name string
+		end         int // a file that waits for the one before overtakes none of its records
+	}
+	earlier := map[relation][]int32{}
+	for record, names := range b.relations() {
+		topic, own := in.Index.Input(record).Topic, b.UsualFed[record].Partition.Partition
+		for _, name := range names {
+			r := relation{topic, name, in.EndOfFile(record)}
+			for _, partition := range earlier[r] {
+				isKnown := slices.ContainsFunc(lags, func(l trial.InputLag) bool { return l.Topic == topic && l.Partition == partition })
+				if partition != own && !isKnown {
+					lags = append(lags, trial.InputLag{Topic: topic, Partition: partition})
+				}
 			}
+			earlier[r] = text.AppendNew(earlier[r], own)
 		}
-		earlier[g] = text.AppendNew(earlier[g], own)
 		if len(lags) >= trial.MaxOwnCells {
 			break
 		}
 	}
 	return lags
+}
+
+// relations returns names that each record has in common with related ones, if the sweep has had a say in their partitions.
+// With the user's number of partitions, that holds only for records without a key.
+func (b *Baseline) relations() [][]string {
+	in := b.Spec.Input
+	all := make([][]string, in.Len())
+	for record, first := range in.Groups() {
+		all[record] = []string{strconv.Itoa(first)}
+	}
+	if !b.HasChosenInput() {
+		return all
+	}
+	for record, ids := range in.Index.SharedIDs() {
+		if slices.Contains(b.Partitions.Topics, in.Index.Input(record).Topic) {
+			all[record] = ids
+		}
+	}
+	return all
 }
 
 // relatingIDs returns the ids that each record shares with others. A word such as "ada" counts only if the order is known to matter.

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/fencepostmq/fencepost/internal/ended"
 	"github.com/fencepostmq/fencepost/internal/server/count"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare/naming"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare/phrase"
@@ -17,6 +18,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trace"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/text"
+	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -184,11 +186,13 @@ func IsAfterResponse(acts []trace.Act, i int) bool {
 
 // profileOf collects, from a run without faults, the facts that decide which cells a program gets.
 func profileOf(s *spec.Spec, program spec.ProgramKind, r *recording.Recording) trial.Profile {
+	hasJSON, isEncoded := s.HasJSON()
 	profile := trial.Profile{
 		Workload: r.Survey.Workload, TxnCommits: r.Trace.Requests[kmsg.TxnOffsetCommit].Arrived, Acknowledges: r.Trace.Requests[kmsg.ShareAcknowledge].Arrived,
 		Inputs: s.Input.Topics, Outputs: r.Survey.Written, Calls: slices.Clone(r.Survey.Calls), Records: s.Input.Len(),
-		Instances: s.Instances, FixedAddress: s.Listen != "", Disturbs: s.Disturb != "", Retries: s.Retry, HasJSONInput: s.Input.IsJSON(),
-		Responses: slices.Sorted(maps.Keys(s.ResponseOf)), CallPatterns: s.Calls, TopicWrites: topicWrites(r), BusiestPartitions: busiestPartitions(r),
+		Instances: s.Instances, FixedAddress: s.Listen != "", Disturbs: s.Disturb != "", Retries: s.Retry,
+		HasJSONInput: hasJSON && !isEncoded, HasEncodedJSON: hasJSON && isEncoded,
+		Responses: slices.Sorted(maps.Keys(s.ResponseOf)), CallPatterns: s.Calls, Producers: producersOf(r), TopicWrites: topicWrites(r), BusiestPartitions: busiestPartitions(r),
 	}
 	for _, life := range r.Trace.Lives {
 		if life.Instance > trace.SecondInstance {
@@ -230,6 +234,15 @@ func membershipOf(life *trace.Life) trial.Membership {
 		return trial.DynamicGroup
 	}
 	return trial.NoGroup
+}
+
+func producersOf(r *recording.Recording) (all []ended.Producer) {
+	for _, name := range slices.Sorted(maps.Keys(r.Trace.Topics)) {
+		if topic := r.Trace.Topics[name]; topic.Produces > 0 {
+			all = append(all, ended.Producer{Library: verdict.LibraryOf(topic.Software, topic.Client), IsIdempotent: topic.HasIDs})
+		}
+	}
+	return all
 }
 
 // topicWrites returns how a program writes to each topic, without the name of the run in the names of topics.

@@ -231,7 +231,7 @@ func (a *Application) noEffectNotes() (notes []note.Note) {
 			notes = append(notes, note.Note{Name: note.NoEffect, Text: "no fault is tried at " + text.JoinAnd(requests) + ", because " + why})
 		}
 	}
-	add(idle, "nothing that is compared changes: if the application writes somewhere else, name that with --dependency, --calls or --effects")
+	add(idle, "nothing that is compared changes: if the application writes somewhere else, name that with --dependency or --effects")
 	add(redirected, "the response is a redirect that is not followed: write the URL that it leads to")
 	return notes
 }

@@ -2,6 +2,7 @@ package compare
 
 import (
 	"strconv"
+	"strings"
 	"sync"
 )
 
@@ -40,6 +41,7 @@ type Index struct {
 	times     inputTimes
 
 	common   map[string]bool   // the words that each of several records has, in lower case
+	hexWords map[string]bool   // those of some records that have no tier only because they look like a number, such as "ada"
 	firstOf  map[int]int       // see findEqual
 	searched func() inputWords // of the first maxSearched records
 	events   int               // the records that are no copies
@@ -80,12 +82,15 @@ func NewIndex(input []Input) *Index {
 	for i, first := range x.firstOf {
 		x.bestWords[i] = x.bestWords[first]
 	}
-	x.common = map[string]bool{}
+	x.common, x.hexWords = map[string]bool{}, map[string]bool{}
 	for text, id := range x.ids {
 		if x.events > 1 && int(x.words[id].records) == x.events {
 			x.common[text] = true
 		}
 		if x.words[id].tier == unused {
+			if !x.common[text] && len(text) >= MinIDLength && isNumeric(text) && !strings.ContainsAny(text, "0123456789") {
+				x.hexWords[text] = true
+			}
 			delete(x.ids, text)
 		}
 	}

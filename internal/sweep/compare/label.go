@@ -155,3 +155,8 @@ func (x *Index) HasWord(word string) bool {
 	_, ok := x.ids[string(appendFolded(nil, []byte(word)))]
 	return ok
 }
+
+// MayBeValue is HasWord, and also true for a word that is too weak to trace an output.
+func (x *Index) MayBeValue(word string) bool {
+	return x.HasWord(word) || x.hexWords[string(appendFolded(nil, []byte(word)))]
+}

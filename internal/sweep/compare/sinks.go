@@ -13,7 +13,7 @@ const (
 	TopicSink   SinkKind = "topic"
 	EffectsSink SinkKind = "effects"
 	TableSink   SinkKind = "table"
-	CallsSink   SinkKind = "calls" // the HTTP requests that one pattern of --calls matches
+	CallsSink   SinkKind = "calls" // the HTTP requests of one route, or that one pattern of --calls matches
 )
 
 // Named returns the sink of a table or of calls.

@@ -129,7 +129,11 @@ func (r *Rules) expectWords(a, b []Record, steady bool) (w *words, problem strin
 			w.known[int32(input)] = true // so that its output is not Unexpected
 		}
 	case numeric: // one run may have a number by chance, so only the counts have to agree
-		if len(r.LeftOut) > 0 {
+		most := 1
+		if perRecord := w.perRecord(); perRecord != nil {
+			most = perRecord[1]
+		}
+		if max(len(a)-len(b), len(b)-len(a)) <= most*len(r.LeftOut) { // those records may have their outputs in only one run
 			return w, ""
 		}
 		return w, differentCounts(a, b)

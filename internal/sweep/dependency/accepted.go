@@ -11,6 +11,9 @@ import (
 	"slices"
 	"strings"
 	"sync"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency/database"
+	"github.com/fencepostmq/fencepost/internal/text"
 )
 
 const (
@@ -19,6 +22,8 @@ const (
 	maxAcceptedBytes = 256 << 20
 	// maxPattern is the length of the longest pattern of --calls.
 	maxPattern = 2048
+	// maxRoutes bounds the routes that are kept although their calls have no id.
+	maxRoutes = 100
 )
 
 // A pattern selects HTTP calls, as in POST /orders/*/charges.
@@ -69,13 +74,17 @@ type accepted struct {
 	run       Run
 
 	mu           sync.Mutex
-	calls        map[string][]string // by pattern
+	calls        map[string][]string // by pattern, or else by route
 	known        map[[2]string]int   // the index in calls, by pattern and identity
 	count, bytes int
+	isFull       bool // some calls were not kept
 	sharedKey    *SharedKey
 }
 
 func newAccepted(options Options, base string, run Run) *accepted {
+	if _, hasTables := run.Stub.(database.Reader); hasTables {
+		run.HasID = nil // its calls are statements, and its tables show what they have done
+	}
 	a := &accepted{base: strings.TrimSuffix(base, "/"), key: options.CallsKey, run: run, calls: map[string][]string{}, known: map[[2]string]int{}}
 	for _, text := range options.Calls {
 		p, _ := parsePattern(text) // Open has checked it
@@ -84,17 +93,61 @@ func newAccepted(options Options, base string, run Run) *accepted {
 	return a
 }
 
-// add counts a call for the first pattern that selects it, if the server has accepted it.
+// nameOf returns the first pattern that selects a call. Without patterns it returns the route of a call that writes. Otherwise it returns "".
+func (a *accepted) nameOf(r *http.Request) string {
+	if i := slices.IndexFunc(a.patterns, func(p pattern) bool { return p.matches(r, a.base) }); i >= 0 {
+		return a.patterns[i].text
+	}
+	if len(a.patterns) > 0 || a.run.HasID == nil || !mayWrite(r) {
+		return ""
+	}
+	return a.routeOf(r)
+}
+
+// version matches a part of a path such as v1, which is no id although it has a digit.
+var version = text.Regexp(`^v[0-9]$`)
+
+// routeOf returns the pattern that selects a call, with * for each part of its path that may vary.
+func (a *accepted) routeOf(r *http.Request) string {
+	path := r.URL.Path
+	if rest, hasBase := strings.CutPrefix(path+"/", a.base+"/"); hasBase { // the path of the dependency's URL may have a token
+		path = rest
+	}
+	parts := strings.Split(strings.Trim(path, "/"), "/")
+	for i, part := range parts {
+		varies := slices.ContainsFunc(words(part), func(w string) bool { return !a.run.isShapeWord(w) }) && !version().MatchString(part)
+		if varies || !plainPart().MatchString(part) {
+			parts[i] = "*"
+		}
+	}
+	return r.Method + " /" + strings.Join(parts, "/")
+}
+
+// plainPart matches a part of a path that a pattern can have, and that is no email address.
+var plainPart = text.Regexp(`^[\w.:~$-]{0,64}$`)
+
+func mayWrite(r *http.Request) bool {
+	return r.Method != http.MethodGet && r.Method != http.MethodHead && r.Method != http.MethodOptions
+}
+
+// add counts a call under its name, if the server has accepted it.
 func (a *accepted) add(r *http.Request, body []byte, status int) error {
-	i := slices.IndexFunc(a.patterns, func(p pattern) bool { return p.matches(r, a.base) })
-	if i < 0 || status/100 != 2 && status != http.StatusSeeOther {
+	name := a.nameOf(r)
+	if name == "" || status/100 != 2 && status != http.StatusSeeOther {
 		return nil
 	}
-	name, content := a.patterns[i].text, readable(r, body)
+	content := readable(r, body)
 	call := strings.TrimSuffix(r.Method+" "+unescape(r.URL.RequestURI())+" "+content, " ")
 	identity := [2]string{name, a.identity(r, content)}
+	lacksID := len(a.patterns) == 0 && !a.run.HasID([]byte(call))
 	a.mu.Lock()
 	defer a.mu.Unlock()
+	if lacksID { // such as a metric on a timer; only its route is kept
+		if _, isKnown := a.calls[name]; !isKnown && len(a.calls) < maxRoutes {
+			a.calls[name] = nil
+		}
+		return nil
+	}
 	if at, repeated := a.known[identity]; repeated {
 		if r.Method == http.MethodPut { // replaces the earlier one
 			a.bytes += len(call) - len(a.calls[name][at])
@@ -106,6 +159,9 @@ func (a *accepted) add(r *http.Request, body []byte, status int) error {
 		return nil
 	}
 	if a.count++; a.count > maxAccepted || a.bytes > maxAcceptedBytes {
+		if a.isFull = true; len(a.patterns) == 0 {
+			return nil // nobody has asked for these calls, so the run goes on
+		}
 		return fmt.Errorf("--calls selects more than %d calls or %d MiB in one run", maxAccepted, maxAcceptedBytes>>20)
 	}
 	if identity[1] != "" {
@@ -165,9 +221,13 @@ func unescape(s string) string {
 	return s
 }
 
+// list returns nil if there were too many calls.
 func (a *accepted) list() map[string][]string {
 	a.mu.Lock()
 	defer a.mu.Unlock()
+	if a.isFull {
+		return nil
+	}
 	all := map[string][]string{}
 	for name, calls := range a.calls {
 		all[name] = slices.Clone(calls)

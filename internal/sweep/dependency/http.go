@@ -167,9 +167,8 @@ func (h httpCaller) RoundTrip(r *http.Request) (response *http.Response, err err
 		return nil, err
 	}
 	p, gone := h.proxy, r.Context().Done()
-	writes := r.Method != http.MethodGet && r.Method != http.MethodHead && r.Method != http.MethodOptions
 	carries := p.run.carries([]byte(unescape(r.URL.RequestURI())), []byte(readable(r, body)))
-	c := p.begin(Call{Instance: h.instance, Shape: h.shape(r), Text: r.Method + " " + r.URL.Path, Writes: writes, Carries: carries})
+	c := p.begin(Call{Instance: h.instance, Shape: h.shape(r), Text: r.Method + " " + r.URL.Path, Writes: mayWrite(r), Carries: carries})
 	defer func() { p.end(c, err == nil) }()
 	if !c.pass(Before, gone) {
 		switch own := h.server.options.Response; c.trap.action {

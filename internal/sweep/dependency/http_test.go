@@ -4,12 +4,14 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"net/http/httptest"
 	"net/url"
 	"os"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -121,6 +123,37 @@ func TestAccepted(t *testing.T) {
 	}
 	if diff := cmp.Diff(want, p.Accepted()); diff != "" {
 		t.Error(diff)
+	}
+}
+
+func TestAcceptedByRoute(t *testing.T) {
+	api := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
+	defer api.Close()
+	ended := make(chan Call, 100)
+	hasID := func(call []byte) bool { return strings.Contains(string(call), "o-0") }
+	p := start(t, open(t, "API="+api.URL+"/hooks", Options{CallsKey: "X-Request-Id"}), Run{IsInputWord: isOrder, HasID: hasID, Observe: func(c Call) { ended <- c }})
+	for _, c := range [][]string{
+		{"POST", "/v1/charges", "o-01"}, {"POST", "/v1/charges/", "o-01"},
+		{"POST", "/v1/charges", "o-02", "Idempotency-Key", "a"}, {"POST", "/v1/charges", "o-02", "Idempotency-Key", "a"},
+		{"POST", "/v1/charges", "o-03", "X-Request-Id", "b"}, {"POST", "/v1/charges", "o-03", "X-Request-Id", "b"},
+		{"POST", "/v1/charges", "a probe"}, {"POST", "/metrics", "7"}, {"GET", "/orders/o-04", ""},
+		{"PUT", "/orders/o-04/lines/17", ""}, {"PUT", "/orders/o-04/lines/17", ""}, {"POST", "/mail/ana@example.org", "o-05"},
+	} {
+		send(t.Context(), c[0], p.Vars(1)["API"]+c[1], c[2], c[3:]...)
+		<-ended
+	}
+	const charge = "POST /hooks/v1/charges"
+	want := map[string][]string{
+		"POST /v1/charges":      {charge + " o-01", charge + "/ o-01", charge + " o-02", charge + " o-03"},
+		"POST /metrics":         nil,
+		"PUT /orders/*/lines/*": {"PUT /hooks/orders/o-04/lines/17"},
+		"POST /mail/*":          {"POST /hooks/mail/ana@example.org o-05"},
+	}
+	if diff := cmp.Diff(want, p.Accepted()); diff != "" {
+		t.Error(diff)
+	}
+	if err := CheckCalls(slices.Collect(maps.Keys(want))); err != nil {
+		t.Errorf("a route is no value of --calls: %v", err)
 	}
 }
 

@@ -8,6 +8,8 @@ import (
 	"os"
 	"sync/atomic"
 	"time"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/program/panics"
 )
 
 // bufferSize is the size of the buffer for each direction of a connection.
@@ -35,6 +37,7 @@ func (p *Proxy) accept(listener net.Listener, instance int, serve func(*link)) {
 			continue
 		}
 		p.tasks.Go(func() {
+			defer panics.Catch(p.ctx)
 			if instance != commandsInstance {
 				p.countOpened(instance)
 				p.countConnections(1)
@@ -67,6 +70,7 @@ func (l *link) relay(requests, responses func()) {
 	go func() {
 		defer close(done)
 		defer l.cut()
+		defer panics.Catch(l.ctx)
 		responses()
 	}()
 	requests()

@@ -31,6 +31,8 @@ type Run struct {
 	ThinsCalls bool
 	// Carries returns the input records whose words are in the values of a call; see the type Carries. Any goroutine calls it.
 	Carries func(values [][]byte) Carries
+	// HasID reports whether an HTTP call has the id of a record. Without Options.Calls, such calls count under their routes. If it is nil, none does.
+	HasID func(call []byte) bool
 	// IsOfInput tells the values of a call from those that the service writes on its own. It needs Carries, and may be nil.
 	IsOfInput func(values [][]byte) bool
 	// Connections returns the local ports of the service's open connections to some addresses, and the paths of the unix sockets
@@ -87,7 +89,7 @@ func (s *Server) Start(ctx context.Context, run Run) (*Proxy, error) {
 	if s.guard != nil {
 		p.release = s.guard.add(p)
 	}
-	p.ctx, p.cancel = context.WithCancel(context.Background())
+	p.ctx, p.cancel = context.WithCancel(context.WithoutCancel(ctx))
 	p.close = sync.OnceFunc(p.shutDown)
 	if err := p.listen(ctx); err != nil {
 		p.close()

@@ -5,7 +5,6 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/ended"
-	"github.com/fencepostmq/fencepost/internal/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge/cause"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
@@ -62,10 +61,16 @@ var loseFault = &Fault{
 				return nil, whyOneBroker(profile, lostBatch, true)
 			}
 			all := profile.HitProduces(trial.NewHit(cell.After, cell.Lose, ended.LoseAction, trial.FirstAttempt))
-			if profile.Brokers > 1 {
-				return all, nil
+			weak := profile.HitProduces(trial.NewHit(cell.After, cell.Lose, ended.LoseAction, trial.FirstAttempt+ended.LoseCondition(true)))
+			var chosen []trial.Trial
+			for i, t := range all {
+				if hitsAcks1(profile, t) {
+					chosen = append(chosen, weak[i])
+				} else if profile.Brokers > 1 {
+					chosen = append(chosen, t)
+				}
 			}
-			return lists.Filter(all, func(t trial.Trial) bool { return hitsAcks1(profile, t) }), nil
+			return chosen, nil
 		},
 	},
 	Cells: func(profile *trial.Profile) ([]trial.Trial, []trial.Untried) {
@@ -73,10 +78,11 @@ var loseFault = &Fault{
 			return nil, whyOneBroker(profile, lostBatch, true)
 		}
 		topics := profile.OutputsWithAcks1()
+		conditions := trial.FirstAttempt + ended.LoseCondition(len(topics) > 0)
 		if len(topics) == 0 {
 			topics = profile.Outputs
 		}
-		return profile.Trials(trial.NewTarget("produce", trial.TopicCondition(topics)+trial.FirstAttempt, 1), cell.After, cell.Lose, ended.LoseAction), nil
+		return profile.Trials(trial.NewTarget("produce", trial.TopicCondition(topics)+conditions, 1), cell.After, cell.Lose, ended.LoseAction), nil
 	},
 	Cause: func(e *cause.Evidence) *cause.Cause {
 		if !e.IsLoss() || e.FailedBefore() {

@@ -43,17 +43,21 @@ func newHugeNumbersFault() *Fault {
 }
 
 // A copier is a function of package unstorable.
-type copier func(model []byte, samples [][]byte, rejectsZero bool) unstorable.Copy
+type copier func(model []byte, samples [][]byte, rejectsZero bool, fits unstorable.Schema) unstorable.Copy
 
 // maxChanges is the number of new values that a report shows.
 const maxChanges = 8
 
 func copiedInputFault(name string, makeCopy copier) *Fault {
-	storesJSON := func(profile *trial.Profile) bool { return readsJSON(profile) && writesToDatabase(profile) }
+	storesJSON := func(profile *trial.Profile) bool {
+		readsEncoded := profile.HasEncodedJSON && profile.Has(trial.NeedsInput)
+		return (readsJSON(profile) || readsEncoded) && writesToDatabase(profile)
+	}
 	return readableInputFault(name, storesJSON, func(b *baseline.Baseline) readableRecord {
 		r, model := placeOfCopy(b)
 		c := copyOf(b, model, makeCopy)
-		r.value, r.description = c.Value, "a copy of an input record" // whose other fields may have secrets
+		r.value, r.err = b.Spec.EncodeValue(b.Spec.Input.Index.Input(model).Topic, c.Value)
+		r.description = "a copy of an input record" // whose other fields may have secrets
 		if len(c.Changes) > 0 {
 			r.description += ", with " + strings.Join(text.FirstFew(c.Changes, maxChanges), ", ")
 		}
@@ -103,5 +107,10 @@ func mayCopy(b *baseline.Baseline, input, next int) bool {
 func copyOf(b *baseline.Baseline, model int, makeCopy copier) unstorable.Copy {
 	in := b.Spec.Input
 	rejectsZero := slices.ContainsFunc(b.Profile.Calls, func(c trial.Calls) bool { return c.Kind.RejectsZeroByte() })
-	return makeCopy(in.Records[model].Value, in.JSONObjects(in.Index.Input(model).Topic), rejectsZero)
+	original := in.Index.Input(model)
+	fits := func(value []byte) bool {
+		_, err := b.Spec.EncodeValue(original.Topic, value)
+		return err == nil
+	}
+	return makeCopy(original.Record.Value, in.JSONObjects(original.Topic), rejectsZero, fits)
 }

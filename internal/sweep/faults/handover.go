@@ -43,7 +43,7 @@ func whyNoHandover(profile *trial.Profile, what string) []trial.Untried {
 // whyOnePartition says what a second partition would show, or returns nil if the input has several.
 func whyOnePartition(profile *trial.Profile, what string) []trial.Untried {
 	if profile.Partitions < 2 {
-		return trial.NotTried(what, "the input has one partition", "--topic "+profile.Inputs[0]+":2")
+		return trial.NotTried(what, "the input has one partition", "")
 	}
 	return nil
 }

@@ -8,7 +8,6 @@ import (
 	"github.com/fencepostmq/fencepost/internal/ended"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
-	"github.com/fencepostmq/fencepost/internal/sweep/play/stage"
 )
 
 // The faults of this file delay the event of one request, and send a later request about the same entity meanwhile. See baseline/plan/lags.go.
@@ -36,12 +35,12 @@ func relayLagCells(profile *trial.Profile) (all []trial.Trial, _ []trial.Untried
 	return all, nil
 }
 
-// consumerLagFault returns no records of one topic for a while, so that an event in another topic overtakes them.
+// consumerLagFault returns no records of one topic or partition for a while, so that an event in another one overtakes them.
 var consumerLagFault = &Fault{
 	Name: cell.Lag, Class: cell.ClassFailure, Tried: trial.LagTried, Unproven: mayNeverOvertake, Lenient: always, Applies: never,
 	Moment:    "an event reached " + trial.TheProcess + " only after that of a later request",
 	Owns:      func(c cell.Cell) bool { return isInApplication(c) && c.API == "fetch" },
-	AtRequest: &AtRequest{Cells: consumerLagCells, Before: beginLag},
+	AtRequest: &AtRequest{Cells: consumerLagCells, Before: (*play.RequestPlayer).BeginLag},
 }
 
 // lagUntilReleased is longer than any script lets a topic lag.
@@ -56,15 +55,13 @@ func consumerLagCells(profile *trial.Profile) (all []trial.Trial, _ []trial.Untr
 			return nil, trial.NotTried(trial.LagTried, "a share consumer sends no Fetch", "")
 		}
 		at := trial.Point{Requests: "fetch" + trial.TopicCondition([]string{lag.Topic})}
-		all = append(all, withLag(profile.Request.Trial(profile.Request.Route, trial.NewHit(cell.Before, cell.Lag, lagUntilReleased, ""), at), lag))
+		position := profile.Request.Route
+		if lag.OfPartition {
+			position += ".partition"
+		}
+		all = append(all, withLag(profile.Request.Trial(position, trial.NewHit(cell.Before, cell.Lag, lagUntilReleased, ""), at), lag))
 	}
 	return all, nil
-}
-
-// beginLag waits until the rule has fired, because a Fetch that is already in flight would return the event.
-func beginLag(q *play.RequestPlayer) {
-	q.Arm()
-	q.AwaitFor(q.Base.Pace.LongestHold(q.Spec.Timers), func(*stage.Snapshot) bool { return q.Triggered() })
 }
 
 // anyLags are those of the imaginary application of PossibleRequestTrials.

@@ -44,7 +44,7 @@ func outputLagCells(profile *trial.Profile) ([]trial.Trial, []trial.Untried) {
 			return []trial.Trial{target.Trial(cell.Before, cell.Lag, ended.OutageAction, cell.FirstRequest)}, nil
 		}
 	}
-	return nil, trial.UsuallyNotTried(outputLagTried, "it writes to only one partition of each topic", "--topic "+profile.Outputs[0]+":3")
+	return nil, trial.UsuallyNotTried(outputLagTried, "it writes to only one partition of each topic", "")
 }
 
 func playOutputLag(p *play.Player) {

@@ -2,6 +2,7 @@ package faults
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/cell"
@@ -128,7 +129,7 @@ func causeOfZombie(e *cause.Evidence) *cause.Cause {
 		return c
 	case e.IsRepeat() && e.Reread && mayHaveReachedBoth(e):
 		c := &cause.Cause{Text: e.Again() + ", because both instances handled the input", Mistake: cause.RepeatsWork, Reach: cause.AtThisFault, Advice: advice}
-		if len(e.Base.Reference.Sinks()) > 1 {
+		if sharesStore(e) {
 			c.Advice += ". Put the writes of one record into one transaction, so that they are rejected together"
 		}
 		c.Advice += e.OrAllow()
@@ -199,4 +200,26 @@ func whyOneInstance(profile *trial.Profile) []trial.Untried {
 		return trial.NotTried(play.SecondInstance, play.OneAddress, "")
 	}
 	return nil
+}
+
+// sharesStore reports whether one transaction can cover the sink of a finding and another output. A table and a topic share none.
+func sharesStore(e *cause.Evidence) bool {
+	type store struct {
+		kind     compare.SinkKind
+		database string // "" for the only one
+	}
+	storeOf := func(sink string) store {
+		kind, name := compare.SplitSink(sink)
+		for _, d := range e.Base.Spec.DependencySpecs {
+			if kind == compare.TableSink && strings.HasPrefix(name, d.Name+".") {
+				return store{kind, d.Name}
+			}
+		}
+		return store{kind: kind}
+	}
+	own := storeOf(e.Finding.Sink)
+	if own.kind != compare.TableSink && own.kind != compare.TopicSink {
+		return false
+	}
+	return slices.ContainsFunc(e.Base.Reference.Sinks(), func(s compare.Sink) bool { return s.Name != e.Finding.Sink && storeOf(s.Name) == own })
 }

@@ -20,6 +20,7 @@ var emptyObjectFault = readableInputFault(cell.EmptyObject, readsJSON, func(b *b
 // A readableRecord is the bad record of a cell.
 type readableRecord struct {
 	value       []byte
+	err         error  // why there is no value
 	description string // for Recording.BadRecord
 	handled     int    // the number of input records before its lone copy
 	next, end   int    // see placeOfBadRecord
@@ -52,6 +53,7 @@ func readableInputFault(name string, applies func(*trial.Profile) bool, recordFo
 	}
 	f.Script = func(p *play.Player) {
 		r := recordFor(p.Base)
+		p.Stage.Fail(r.err)
 		bad := play.BadRecord(p.Spec, r.next, r.value)
 		p.Rec.BadRecord = r.description
 		p.Begin()

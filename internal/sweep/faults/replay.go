@@ -47,6 +47,9 @@ func DoubledIn(r *recording.Recording, b *baseline.Baseline) (all []compare.Diff
 	if r.Error != "" || !r.Reached || r.Outputs == nil {
 		return []compare.Difference{{Subject: compare.Subject{Input: compare.NoInput}}}
 	}
+	if all, wide, ok := b.Widen(r); ok {
+		r, b = all, wide
+	}
 	for _, f := range b.Reference.Compare(r.Outputs) {
 		mayBeRepeat := f.Kind == compare.Duplicated || f.Kind == compare.WrongValue // such as a balance with one payment added twice
 		if !mayBeRepeat || b.AllowsDuplicates(f.Sink) {

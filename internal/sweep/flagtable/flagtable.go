@@ -46,8 +46,9 @@ const (
 
 // The help texts of flags that init and records have, too.
 const (
-	ConfineUsage    = "keep the program from other servers and from your SQLite files; needs Linux"
+	ConfineUsage    = "keep the program from other servers and from changing your files; needs Linux"
 	MayConnectUsage = "`ADDRESS`: let the program reach this HOST:PORT or socket; repeatable"
+	MayWriteUsage   = "`PATH`: let the program change this real folder or file; repeatable"
 )
 
 // maxParallel is far more runs at a time than a sweep has cells.
@@ -61,7 +62,7 @@ func (v *Values) Flags() []Flag {
 		{Name: "input-key", Group: Records, Field: &v.InputKey, Single: true, Usage: "`FIELD`: take each record's key from this JSON field"},
 		{Name: "key-separator", Group: Records, Field: &v.KeySeparator, Single: true, Usage: "`TEXT`: split each line into key and value at this text"},
 		{Name: "input-format", Group: Records, Field: &v.InputFormat, Single: true, Usage: recordfile.FormatUsage},
-		{Name: "service", Group: Records, Field: &v.Service, Single: true, Usage: "the program does not end by itself"},
+		{Name: "service", Group: Records, Field: &v.Service, Single: true, Usage: "the program runs until it is stopped, or exits only when it is idle"},
 
 		{Name: "requests", Group: Requests, Field: &v.Requests, Path: whole, Usage: "`FILE`: send the HTTP requests of this .http file"},
 		{Name: "requests-env", Group: Requests, Field: &v.RequestsEnv, Usage: "`NAME`: use this environment of http-client.env.json"},
@@ -82,11 +83,12 @@ func (v *Values) Flags() []Flag {
 		{Name: "dependency", Group: Dependencies, Field: &v.Dependencies, Single: true, Path: afterStub, Absolute: true, ByName: true, Usage: "`NAME=URL`: put a proxy in front of a database or an API; the program finds it in the variable NAME; repeatable"},
 		{Name: "confine", Group: Dependencies, Field: &v.Confine, Single: true, IsOn: true, Usage: ConfineUsage},
 		{Name: "may-connect", Group: Dependencies, Field: &v.MayConnect, Single: true, Usage: MayConnectUsage},
+		{Name: "may-write", Group: Dependencies, Field: &v.MayWrite, Single: true, Path: whole, Usage: MayWriteUsage},
 		{Name: "may-change", Group: Dependencies, Field: &v.MayChange, Single: true, Usage: "`NAME`: allow changes to this topic or group of --upstream; repeatable"},
-		{Name: "calls", Group: Dependencies, Field: &v.Calls, Single: true, Usage: "`PATTERN`: check these HTTP calls, such as 'POST /charges'; repeatable"},
+		{Name: "calls", Group: Dependencies, Field: &v.Calls, Single: true, Usage: "`PATTERN`: compare only these HTTP calls, such as 'POST /charges', and fail if they differ; repeatable"},
 		{Name: "calls-key", Group: Dependencies, Field: &v.CallsKey, Single: true, Usage: "`HEADER`: calls with the same value in this header count once (default: Idempotency-Key)"},
 		{Name: "effects", Group: Dependencies, Field: &v.Effects, Single: true, Usage: "`COMMAND`: this prints a line for each write outside Kafka"},
-		{Name: "copy", Group: Dependencies, Field: &v.Copies, Single: true, Usage: "`NAME`: always compare the keys of this Redis dependency; repeatable"},
+		{Name: "copy", Group: Dependencies, Field: &v.Copies, Single: true, Usage: "`NAME`: fail if the keys of this Redis dependency differ, also beside other outputs; repeatable"},
 		{Name: "allow-foreign-writes", Group: Dependencies, Field: &v.AllowForeignWrites, Single: true, Usage: "let the program change real data outside its copy"},
 
 		{Name: "list", Group: Cells, Field: &v.List, Usage: "run without faults, and list the outputs and cells"},
@@ -95,7 +97,7 @@ func (v *Values) Flags() []Flag {
 		{Name: "repeat", Group: Cells, Field: &v.Repeat, Max: sweep.MaxRepeat, Usage: "run each cell `N` times"},
 		{Name: "disturb", Group: Cells, Field: &v.Disturb, Usage: "`COMMAND`: add a cell in which this disrupts a dependency"},
 		{Name: "response", Group: Cells, Field: &v.Responses, Path: afterName, ByName: true, Usage: "`NAME=FILE`: add cells in which an API returns this saved error; repeatable"},
-		{Name: "outage", Group: Cells, Field: &v.Outage, Usage: "limit the length of a long-outage (default: 25s)"},
+		{Name: "outage", Group: Cells, Field: &v.Outage, Usage: "limit the length of a long-outage (default: until the client gives up)"},
 
 		{Name: "expect", Group: Outcomes, Field: new([]string), Usage: "`[OUTPUT=]PROMISE`: exactly-once or at-least-once, of all outputs or of one topic or table; repeatable"},
 		{Name: "last", Group: Outcomes, Field: &v.Last, Single: true, Usage: "`TOPIC[=FIELD]`: compare only the last value of each key; repeatable"},

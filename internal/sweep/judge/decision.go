@@ -57,6 +57,17 @@ type Decision struct {
 
 // Decide judges a run.
 func Decide(r *recording.Recording, b *baseline.Baseline, rules *Rules) *Decision {
+	decision := decide(r, b, rules)
+	if decision.Compared && decision.Outcome != cell.NotReached {
+		judgeUnnamed(decision, r, b, rules)
+	}
+	askAboutUnnamed(decision.Problems, b)
+	showSurplus(decision.Problems)
+	return decision
+}
+
+// decide judges the outputs that a baseline has.
+func decide(r *recording.Recording, b *baseline.Baseline, rules *Rules) *Decision {
 	decision := &Decision{Outcome: cell.ExactlyOnce, Events: slices.Clone(r.Events), Notes: slices.Concat(note.OfExpired(r), note.OfTeardown(r), note.OfSharedKey(r), note.OfExpiredKeys(r))}
 	decision.wait = b.Spec.Wait
 	switch {
@@ -94,7 +105,7 @@ func Decide(r *recording.Recording, b *baseline.Baseline, rules *Rules) *Decisio
 	return decision
 }
 
-// doubtAfterRefusal leaves a wrong cell undecided if the program was kept from a server that it needs only after a fault, as for its dead letters.
+// doubtAfterRefusal leaves a wrong cell undecided if the program was kept from a server or a folder that it needs only after a fault, as for its dead letters.
 func doubtAfterRefusal(decision *Decision, r *recording.Recording) {
 	i := slices.IndexFunc(decision.Problems, func(p Problem) bool { return p.IsWrong })
 	if i < 0 || len(r.Refused) == 0 {
@@ -102,6 +113,6 @@ func doubtAfterRefusal(decision *Decision, r *recording.Recording) {
 	}
 	decision.Problems = []Problem{{
 		Outcome: cell.Undecided, Advice: strings.Join(r.Refused, "; also, "),
-		Text: fmt.Sprintf("the outcome would be %q, but the program has asked for a server that --confine does not allow", decision.Problems[i].Outcome),
+		Text: fmt.Sprintf("the outcome would be %q, but the program has asked for a server or a file that --confine does not allow", decision.Problems[i].Outcome),
 	}}
 }

@@ -64,6 +64,9 @@ func groupByExcuse(r *recording.Recording, run *story.Run, b *baseline.Baseline,
 		if excuses[n] == nil && d.IsStatus {
 			excuses[n] = writes.asFallback(d, n)
 		}
+		if excuses[n] == nil && d.Kind == compare.WrongValue {
+			excuses[n] = writes.asCountSinceStart(d)
+		}
 	}
 	gap := findGap(r, b.Spec, differences, excuses)
 	for n, d := range differences {
@@ -203,7 +206,7 @@ func unjudgedNotes(r *recording.Recording, b *baseline.Baseline, judged []compar
 	}
 	for _, f := range b.Reference.Compare(r.Outputs) {
 		isJudged := func(other compare.Finding) bool { return other.Kind == f.Kind && other.Sink == f.Sink }
-		if f.Kind == compare.WrongValue && !slices.ContainsFunc(judged, isJudged) {
+		if f.Kind == compare.WrongValue && !slices.ContainsFunc(judged, isJudged) && !b.Reference.HasOnlyShifted(f.Sink, r.Outputs) {
 			notes = append(notes, why.note(f.Differences()[0]))
 		}
 	}

@@ -94,7 +94,7 @@ func problemOf(e *cause.Evidence, why *cause.Cause, wait time.Duration) Problem 
 		Text: cause.ProblemText(e, why.Text), Cause: why.Text, beforeCause: cause.BeforeCause(e), Advice: why.Advice,
 		Mistake: why.Mistake, Process: why.Process, Reach: why.Reach, Aliases: aliasesOf(e),
 		Record: lists.At(e.Record()), Finding: f, HasHoles: e.Path.HasHoles(), hasAddedFault: e.Rec.AddedFault() != "",
-		isReplayed: e.IsReplayed,
+		isReplayed: e.IsReplayed, surplus: surplusIn(e.Rec, f),
 	}
 	p.SetBecause(why.Because)
 	if f.Kind != compare.Moved {
@@ -132,7 +132,7 @@ func excusedProblem(e *cause.Evidence, why *excuse) Problem {
 	}
 	return Problem{
 		Key: key, Outcome: why.outcome, Sink: phrase.UserName(f.Sink), Records: f.Records, Names: NamesOf(f), Cause: what + ", but " + why.why, Advice: why.advice, MayBeOnlyLogged: why.mayBeOnlyLogged,
-		Text: said + ", but " + why.why, Offer: why.offer,
+		Text: said + ", but " + why.why, Offer: why.offer, surplus: surplusIn(e.Rec, f),
 	}
 }
 

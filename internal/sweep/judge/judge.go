@@ -49,6 +49,7 @@ func judgeService(decision *Decision, r *recording.Recording, b *baseline.Baseli
 	differences, wrongFields := compareOutputs(decision, r, b, rules)
 	decision.Problems = slices.Concat(
 		Explain(decision, r, b, rules, differences.findings, wrongFields), differences.doubts, problemsOfEnding(decision, r, b, rules, &differences))
+	decision.Problems = append(decision.Problems, doubtsAboutLateMoves(r, b, differences.findings)...)
 	if differences.isWhole && lists.Every(decision.Problems, isAllowedDuplicate) {
 		decision.Problems = append(decision.Problems, mismatches(b, &differences, wrongFields)...)
 	}
@@ -148,10 +149,7 @@ func compareOutputs(decision *Decision, r *recording.Recording, b *baseline.Base
 		differences.doubts = append(differences.doubts, doubtsAfterBadRecord(short)...)
 	}
 	differences.outputs, differences.isWhole = short.Outputs, hasFinalAmounts && !mayLeaveAmountsOut
-	decision.Notes = slices.Concat(decision.Notes, note.OfNewSinks(b.Reference.NewSinks(r.Outputs), differences.findings), lateMoveNotes(r, differences.findings))
-	if differences.isWhole {
-		decision.Notes = append(decision.Notes, note.OfOtherKeys(b.ChangedKeys(r))...)
-	}
+	decision.Notes = append(decision.Notes, note.OfNewSinks(b.Reference.NewSinks(r.Outputs), differences.findings)...)
 	if isCompleted && comparesAll {
 		wrongFields = fieldsBesideStale(b.Reference.CompareFields(r.Outputs), short.Findings, r, b)
 	}

@@ -2,7 +2,6 @@ package judge
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 
 	"github.com/fencepostmq/fencepost/internal/cell"
@@ -51,14 +50,8 @@ func exampleOf(m compare.Mismatch) string {
 	if m.Extra == 0 {
 		which = "a missing"
 	}
-	var shown []string
-	for _, path := range slices.Sorted(maps.Keys(fields)) {
-		if s := (compare.Subject{Field: path, Got: fields[path]}); len(shown) < phrase.MaxListed && !phrase.IsSecretValue(s) {
-			shown = append(shown, text.Printable(path)+" "+phrase.ShownValue(s, s.Got))
-		}
+	if shown := shownFields(fields); shown != "" {
+		return "; " + which + " one has " + shown
 	}
-	if shown == nil {
-		return ""
-	}
-	return "; " + which + " one has " + text.JoinAnd(shown)
+	return ""
 }

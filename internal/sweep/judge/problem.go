@@ -35,6 +35,8 @@ type Problem struct {
 
 	Key             string           `json:"-"` // is equal for problems with one cause but no Mistake; "" to go by Cause and Advice
 	Unproven        string           `json:"-"` // why a correct program may have it, too, or ""
+	Naming          Naming           `json:"-"` // zero unless the only doubt is whether its sink is an output
+	IsApart         bool             `json:"-"` // its sink is in recording.Unnamed, so no further run is played for it
 	IsBehindBlock   bool             `json:"-"` // it is undecided only because a bad record has left a last batch incomplete
 	Reach           cause.Reach      `json:"-"`
 	LeadsToRetry    bool             `json:"-"` // its advice does, see cause.WithFailureRule
@@ -43,6 +45,7 @@ type Problem struct {
 	Finding         *compare.Finding `json:"-"` // of a service, that it is made from
 	HasHoles        bool             `json:"-"` // it has no story, or one with calls of unknown records
 	Aliases         []Alias          `json:"-"`
+	surplus         string           // see surplusIn
 	unblamed        string           // Text of a wrong value, without the record to blame
 	Handler         Handler          `json:"-"`
 

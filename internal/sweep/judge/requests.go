@@ -52,8 +52,12 @@ func judgeRequests(decision *Decision, r *recording.Recording, b *baseline.Basel
 		decision.Problems = []Problem{end.excusedProblem(excused{excuse: untriedStates, request: end.hit})}
 		return
 	}
-	end.best = end.bestAssessment(end.allowed)
-	decision.Problems = end.problems()
+	if b.IsWide {
+		decision.Problems = end.unnamedProblems(b.Spec)
+	} else {
+		end.best = end.bestAssessment(end.allowed)
+		decision.Problems = end.problems()
+	}
 	diff := &stateDiff{endState: end, Match: end.best.Match}
 	decision.SideSinks = diff.sideSinks(nil)
 	decision.Notes = slices.Concat(decision.Notes, end.notes(), note.OfResponses(end.Requests, r.Requests.Exchanges))
@@ -144,7 +148,7 @@ func (end *endState) problems() []Problem {
 }
 
 // broken returns the problems that break the cell.
-func (end *endState) broken() (all []Problem) {
+func (end *endState) broken() []Problem {
 	if len(end.best.breaking) == 0 {
 		return nil
 	}
@@ -154,6 +158,11 @@ func (end *endState) broken() (all []Problem) {
 	if end.overlaps() {
 		return []Problem{end.overlapProblem()}
 	}
+	return end.damage()
+}
+
+// damage returns a problem for each kind of the differences without an excuse. There must be some.
+func (end *endState) damage() (all []Problem) {
 	if lost := end.wrong(end.best, compare.Lost); len(lost) > 0 {
 		all = append(all, end.lost(lost))
 	}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
+	"github.com/fencepostmq/fencepost/internal/sweep/compare/naming"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge/cause"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
@@ -67,16 +68,33 @@ func isOvertaken(r *recording.Recording, b *baseline.Baseline) bool {
 		second := positionOf(lag.Second)
 		return second >= 0 && second < positionOf(lag.First)
 	}
-	fetchOf := func(request int, topic string) int {
+	fetchOf := func(request int, delivers func(*trace.Act) bool) int {
 		return slices.IndexFunc(r.Acts, func(a trace.Act) bool {
-			return a.Instance == lag.Instance && a.Ended >= r.Requests.Exchanges[request].Began && recording.Delivers(&a, topic, r.Name)
+			return a.Instance == lag.Instance && a.Ended >= r.Requests.Exchanges[request].Began && delivers(&a)
 		})
 	}
-	first, second := fetchOf(lag.First, lag.Topic), fetchOf(lag.Second, lag.SecondTopic)
+	first := fetchOf(lag.First, func(a *trace.Act) bool { return deliversLate(a, r) })
+	second := fetchOf(lag.Second, func(a *trace.Act) bool { return deliversEarly(a, r) })
 	if second < 0 {
 		return false
 	}
 	return first < 0 || second < first // a consumer that waits for the first event in its poll loop never fetches it
+}
+
+// deliversLate reports whether an act is a fetch with records of the topic or partition that lags.
+func deliversLate(a *trace.Act, r *recording.Recording) bool {
+	lag := r.Requests.Lag
+	if !lag.OfPartition {
+		return recording.Delivers(a, lag.Topic, r.Name)
+	}
+	_, has := a.Ranges[trace.Partition{Topic: naming.InRun(phrase.UserName(lag.Topic), r.Name), Partition: lag.Partition}]
+	return has
+}
+
+// deliversEarly reports whether an act is a fetch with records that can overtake those.
+func deliversEarly(a *trace.Act, r *recording.Recording) bool {
+	lag := r.Requests.Lag
+	return recording.Delivers(a, lag.SecondTopic, r.Name) && !(lag.OfPartition && deliversLate(a, r))
 }
 
 func causeOfLag(r *recording.Recording, b *baseline.Baseline) cause.Cause {
@@ -86,6 +104,14 @@ func causeOfLag(r *recording.Recording, b *baseline.Baseline) cause.Cause {
 		return cause.Cause{
 			Text:    fmt.Sprintf("%s sent the event of %s before it retried that of %s, which has the same key", who, second, first),
 			Mistake: cause.Reorders, Process: r.Cell.Process, Advice: keepKeyInOrder,
+		}
+	}
+	if lag.OfPartition {
+		return cause.Cause{
+			Text: fmt.Sprintf("%s got the event of %s before that of %s, because they do not have the same key, and are in different partitions of %s",
+				who, second, first, phrase.PlaceName(lag.Topic)),
+			Mistake: cause.NeedsOrder, Process: r.Cell.Process,
+			Advice: "give related events the id of their entity as the key; if the topic has one partition in production, use --topic " + phrase.UserName(lag.Topic) + ":1",
 		}
 	}
 	return cause.Cause{
@@ -116,7 +142,7 @@ func lagStory(r *recording.Recording, b *baseline.Baseline) *story.Story {
 		if lag.IsAtRelay() {
 			return a.Applied && recording.WritesTo(lag.Topic, r.Name)(a)
 		}
-		return a.Instance == lag.Instance && recording.Delivers(a, lag.SecondTopic, r.Name)
+		return a.Instance == lag.Instance && deliversEarly(a, r)
 	})
 	return told
 }

@@ -1,7 +1,6 @@
 package judge
 
 import (
-	"fmt"
 	"slices"
 
 	"github.com/fencepostmq/fencepost/internal/cell"
@@ -52,11 +51,7 @@ func (end *endState) senderOf(topic string) trace.Topic {
 
 // wasResentByClient reports whether the fault has hidden from a producer without idempotence that its batch is stored.
 func (end *endState) wasResentByClient(topic string) bool {
-	if end.rules.Class != cell.ClassFailure || end.senderOf(topic).HasIDs {
-		return false
-	}
-	isTopic := recording.WritesTo(topic, end.rec.Name)
-	return slices.ContainsFunc(end.rec.Acts, func(a trace.Act) bool { return a.Kind == trace.Written && a.Fault != "" && a.Applied && isTopic(&a) })
+	return end.rules.Class == cell.ClassFailure && end.rec.HasHiddenWrite(topic)
 }
 
 // repeatsAfterKill reports whether a kill right after the send of a request makes the application send again. That follows from
@@ -84,17 +79,9 @@ func (end *endState) avoidableRepeats() (all []Problem) {
 // notesOfRepeats returns a note for each other topic with a repeat.
 func (end *endState) notesOfRepeats() (all []note.Note) {
 	for _, d := range end.toleratedRepeats() {
-		if end.isAvoidable(d) {
-			continue
+		if !end.isAvoidable(d) {
+			all = append(all, note.OfRepeat(d.Sink, end.wasResentByClient(d.Sink)))
 		}
-		why := "the program had sent it, but had not yet marked it as sent"
-		if end.wasResentByClient(d.Sink) {
-			why = "its producer has no idempotence, and resends it if the response is lost"
-		}
-		all = append(all, note.Note{
-			Name: note.Repeated,
-			Text: fmt.Sprintf("after a fault, %s gets a record again, so its readers have to drop repeats: %s", phrase.PlaceName(d.Sink), why),
-		})
 	}
 	return all
 }

@@ -162,6 +162,9 @@ func problemsAfterRestart(r *recording.Recording, b *baseline.Baseline) (all []P
 			Outcome: cell.Duplicated, IsWrong: true, Sink: phrase.UserName(sink), Records: 1, Names: NamesOf(record), Record: lists.At(r.Resent.Record),
 			Text: phrase.RecordsText(index, record) + ": " + why.Text, Cause: why.Text, Advice: why.Advice, Mistake: why.Mistake, Process: r.Cell.Process,
 		}
+		if writers := b.WritersOf(sink); len(writers) > 0 && !slices.Contains(writers, p.Process) && !b.IsWrittenWithoutReading(sink) {
+			p.Process = writers[0]
+		}
 		if d.Kind == compare.WrongValue && !phrase.IsSecretValue(d.Subject) {
 			p.Evidence = fmt.Sprintf("%s is %s, and %s without faults", compare.FieldName(sink, d.Field), phrase.ShownValue(d.Subject, d.Got), phrase.ShownValue(d.Subject, d.Want))
 		}

@@ -16,7 +16,18 @@ type SingleDecision struct {
 }
 
 // DecideSingle compares the outputs of a single run, with their values. isCutShort means that the program may have been at work when it was stopped.
-func DecideSingle(r *recording.Recording, b *baseline.Baseline, isCutShort bool) (d SingleDecision) {
+func DecideSingle(r *recording.Recording, b *baseline.Baseline, isCutShort bool) SingleDecision {
+	r = b.Unnamed.AsPlayed(r)
+	d := decideSingle(r, b, isCutShort)
+	if r, wide, ok := b.Widen(r); ok {
+		apart := problemsApart(decideSingle(r, wide, isCutShort).Problems, b)
+		d.Problems, d.IsWhole = append(d.Problems, apart...), d.IsWhole && len(apart) == 0
+	}
+	askAboutUnnamed(d.Problems, b)
+	return d
+}
+
+func decideSingle(r *recording.Recording, b *baseline.Baseline, isCutShort bool) (d SingleDecision) {
 	findings := b.Reference.Compare(r.Outputs)
 	d.IsWhole = len(findings) == 0
 	if isCutShort {

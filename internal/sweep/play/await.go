@@ -15,28 +15,44 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/program/pace"
 )
 
-// pause waits for a tick, or until the program exits or comes to the trap. It ends the run when its time is up.
+// pause does what is due in each tick of a run, and then waits for the next one.
 func (p *Player) pause(v *stage.Snapshot) {
 	if p.at.Started != nil && v.Connected && v.Ready && len(v.Unready) == 0 {
 		p.at.Started()
 	}
 	p.hintAtInput(v)
 	p.expireKeys(v)
-	c := &p.clock
-	var triggered <-chan struct{}
-	if p.Trap != nil {
-		if n := p.Trap.Fired(); n > c.faults {
-			c.faults, c.firedAt = n, time.Now()
-			c.restart()
-		} else if n == 0 {
-			triggered = p.Trap.Triggered()
-		}
-		if p.Trial.Position == cell.Each && time.Since(c.began) > c.limit { // or else the run might never end
-			p.Stage.Kafka.Server.Faults.Exhaust(p.Trial.Rule)
-		}
+	triggered := p.followTrap()
+	p.keepTime(v)
+	p.awaitTick(v, triggered)
+}
+
+// followTrap restarts the clock at each new fault. It returns what signals the first one, or nil if none is awaited.
+func (p *Player) followTrap() (triggered <-chan struct{}) {
+	if p.Trap == nil {
+		return nil
 	}
+	c := &p.clock
+	if n := p.Trap.Fired(); n > c.faults {
+		c.faults, c.firedAt = n, time.Now()
+		c.restart()
+	} else if n == 0 {
+		triggered = p.Trap.Triggered()
+	}
+	if p.Trial.Position == cell.Each && time.Since(c.began) > c.limit { // or else the run might never end
+		p.Stage.Kafka.Server.Faults.Exhaust(p.Trial.Rule)
+	}
+	return triggered
+}
+
+// keepTime ends the run when its time is up. Before that, it says what a long run waits for.
+func (p *Player) keepTime(v *stage.Snapshot) {
+	c := &p.clock
 	if p.isClockStopped() {
 		c.restart()
+	}
+	if at := p.lastRejection(); at.After(c.restarted) && !c.began.IsZero() {
+		c.restarted = at
 	}
 	_, _, paused := p.Stage.Target.Times()
 	switch running := time.Since(c.began); {
@@ -48,6 +64,10 @@ func (p *Player) pause(v *stage.Snapshot) {
 		what, _ := p.busyWith(v)
 		c.waiting(fmt.Sprintf("after %s, %s", running.Round(time.Second), what))
 	}
+}
+
+// awaitTick returns early if the program exits or comes to the trap.
+func (p *Player) awaitTick(v *stage.Snapshot, triggered <-chan struct{}) {
 	interval := pace.Tick
 	if time.Since(v.Active) > p.Spec.Timers.Quiet+pace.SlowTick {
 		interval = pace.SlowTick
@@ -202,6 +222,9 @@ func (p *Player) busyTopic(v *stage.Snapshot) string {
 
 // busyWith says what keeps a run from ending, and reports whether that is the writes to a topic.
 func (p *Player) busyWith(v *stage.Snapshot) (what string, isWriting bool) {
+	if time.Since(p.lastRejection()) < pace.LongWait {
+		return "its client has not given up yet", false
+	}
 	if streak := p.failing(v); streak != nil {
 		return streak.String(), false
 	}

@@ -36,6 +36,15 @@ func (p *Player) isClockStopped() bool {
 	return p.Stage.Kafka.Server.Faults.IsResponseAwaited() && time.Since(p.clock.firedAt) < maxResponseWait
 }
 
+// lastRejection returns when an outage that waits for the client has last rejected a batch, or the zero time.
+func (p *Player) lastRejection() time.Time {
+	if !p.Trial.AwaitsClient {
+		return time.Time{}
+	}
+	reaction, _ := p.Stage.Kafka.Server.Faults.Reaction(p.Trial.Rule) // the program may have removed the rule
+	return reaction.RejectedAt
+}
+
 // pendingEnd says what a program that ends waits for.
 func (p *Player) pendingEnd() string {
 	if p.Stage.Kafka.Server.Faults.IsResponseAwaited() {

@@ -6,6 +6,8 @@ import (
 	"strings"
 
 	"github.com/fencepostmq/fencepost/internal/cell"
+	"github.com/fencepostmq/fencepost/internal/cell/launch"
+	"github.com/fencepostmq/fencepost/internal/server"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/play/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/program/lifecycle"
@@ -60,7 +62,7 @@ func (p *Player) runToEnd() {
 	if p.Spec.Compares() || !s.Kafka.Server.Journal.Criteria().Identity.Empty() {
 		p.lookLast()
 	} else {
-		p.broker.Finish(s.Context())
+		server.Of(p.broker).Finish(s.Context())
 	}
 }
 
@@ -70,9 +72,9 @@ func (p *Player) checkEnded() {
 		return
 	}
 	s, r := p.Stage, &p.Rec
-	produced, hasEffects := p.broker.Workload().Produces > 0, s.Outputs.HasEffects()
+	produced, hasEffects := launch.Workload(p.broker).Produces > 0, s.Outputs.HasEffects()
 	if !produced {
-		s.Fail(p.broker.UpstreamError())
+		s.Fail(server.Of(p.broker).Backend.Unreachable())
 	}
 	v, err := p.broker.Verdict(s.Context(), verdict.Query{Final: true})
 	switch s.Fail(err); {
@@ -119,7 +121,7 @@ func (p *Player) takeVerdict() {
 		return
 	}
 	if !p.Base.Compares() {
-		p.broker.ExpectWorkload(p.Base.WorkloadIn(p.Rec.Name))
+		launch.ExpectWorkload(p.broker, p.Base.WorkloadIn(p.Rec.Name))
 	}
 	for _, f := range p.broker.Faults() {
 		if report := strings.TrimRight(f.Report(), "\n"); report != "" {
@@ -131,7 +133,7 @@ func (p *Player) takeVerdict() {
 		p.Rec.AwaitsRefresh = reaction.AwaitsRefresh
 		p.Rec.HitClient, p.Rec.HitSoftware = reaction.Client, reaction.Software
 	}
-	p.Rec.NoProduce = p.Rec.ExitCode != 0 && p.broker.Workload().Produces == 0
+	p.Rec.NoProduce = p.Rec.ExitCode != 0 && launch.Workload(p.broker).Produces == 0
 	p.broker.Close()
 	v, err := p.broker.Verdict(p.Stage.Context(), verdict.Query{Final: true})
 	p.Stage.Fail(err)

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/server"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline/shortfall"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
@@ -192,9 +193,9 @@ func (f *finisher) isOver(step pace.Step, v, after *stage.Snapshot) bool {
 // lookLast reads all outputs after the program has ended.
 func (p *Player) lookLast() {
 	if s := p.Stage; !p.Failed() {
-		p.broker.Finish(s.Context())
+		server.Of(p.broker).Finish(s.Context())
 		s.Outputs.PollLast()
-		p.Rec.Outputs, p.Rec.OtherKeys = s.Outputs.Look(), s.OtherKeys()
+		p.Rec.Outputs, p.Rec.Unnamed.Outputs = s.Outputs.Look(), s.Outputs.Apart().Outputs
 	}
 }
 
@@ -247,7 +248,20 @@ func (p *Player) assess(state *trace.State) pace.Outputs {
 	if outlook == pace.Whole && isRejected && len(p.Spec.Aggregates) > 0 {
 		return pace.Doubtful
 	}
+	if outlook == pace.Whole && p.lacksUnnamed(state, outputs) {
+		return pace.Doubtful // a cache may stay like that, so it is no stall
+	}
 	return outlook
+}
+
+// lacksUnnamed reports whether more work may still complete an output that the run keeps apart.
+func (p *Player) lacksUnnamed(state *trace.State, outputs compare.Run) bool {
+	now := recording.Recording{Outputs: outputs, Unnamed: recording.Unnamed{Outputs: p.Stage.Outputs.Apart().Outputs}}
+	r, wide, ok := p.Base.Widen(&now)
+	if !ok || p.Rec.InputEnd > 0 {
+		return false
+	}
+	return shortfall.New(p.progress(state, r.Outputs), wide, p.script.Aim).Outlook() != pace.Whole
 }
 
 func (p *Player) progress(state *trace.State, outputs compare.Run) recording.Progress {

@@ -8,10 +8,10 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/cell"
-	"github.com/fencepostmq/fencepost/internal/ended"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline/shortfall"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
@@ -23,6 +23,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/play/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/program/pace"
+	"github.com/fencepostmq/fencepost/internal/sweep/program/workdir"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 )
 
@@ -120,6 +121,8 @@ func Run(ctx context.Context, at Setting, script *Script, t trial.Trial) (*recor
 	if p.Stage, err = stage.Open(ctx, config); err != nil {
 		return &p.Rec, err
 	}
+	closeStage := sync.OnceValue(p.Stage.Close)
+	defer closeStage() //nolint:errcheck // it has an effect only after a panic
 	if t.InputEnd > 0 {
 		p.Rec.InputEnd = t.InputEnd
 		p.Stage.Input.EndAt(t.InputEnd)
@@ -144,13 +147,31 @@ func Run(ctx context.Context, at Setting, script *Script, t trial.Trial) (*recor
 	CollectSecrets(p.Spec, &p.Rec)
 	p.noteServers(ctx)
 	p.Stage.SaveArchives()
-	if err := p.Stage.Close(); err != nil {
+	if err := closeStage(); err != nil {
 		p.Rec.Teardown = err.Error()
 	}
 	p.Rec.Seconds = time.Since(began).Seconds()
 	p.Rec.Refused = p.Spec.Policy.End(p.Stage.Confined, p.Stage.Commands.Output())
 	p.Spec.Originals.EndRun()
-	return &p.Rec, cmp.Or(p.checkDatabases(ctx), p.Spec.Cluster.Err(), p.Spec.Policy.Err(), p.checkCopies(), err)
+	fatal := cmp.Or(p.checkDatabases(ctx), p.Spec.Cluster.Err(), p.Spec.Policy.Err(), p.checkCopies())
+	if fatal == nil && p.Stage.Commands.NeedsCopy() {
+		if ctx.Err() != nil {
+			return &p.Rec, ctx.Err()
+		}
+		return Run(ctx, at, script, t)
+	}
+	return &p.Rec, cmp.Or(fatal, err)
+}
+
+// copyFor returns which copy of the program's folder a run needs.
+func copyFor(purpose trial.Purpose) workdir.Need {
+	switch purpose {
+	case trial.Learn:
+		return workdir.NewCopy
+	case trial.Test, trial.Confirm:
+		return workdir.CopyIfWritten
+	}
+	return workdir.AnyCopy
 }
 
 const anyPort = "127.0.0.1:0"
@@ -161,13 +182,19 @@ func (p *Player) config(at Setting) *stage.Config {
 		Name: p.Rec.Name, Members: s.Members, Dir: s.Dir, Managed: s.Managed(), Env: s.Env, FileEnv: s.FileEnv, Tuning: at.Tuning, KeepsCommand: at.KeepsCommand || t.KeepsCommand,
 		Together: s.Listen != "", SharesPorts: s.RequestFile != nil && len(s.Members) > 1, Target: t.Process, Habits: s.Habits, Patience: at.Baseline.Pace.StallTime(s.Timers, false),
 		KeepsActs: len(s.Inputs) > 0 || s.RequestFile != nil || len(s.Processes) > 0,
-		Setup:     s.Setup, Teardown: s.Teardown, Effects: s.Effects, Signal: s.Signal, Templates: s.TemplateFiles, NumbersInstances: s.Instances > 0,
+		Setup:     s.Setup, Teardown: s.Teardown, Effects: s.Effects, Disturb: s.Disturb, Signal: s.Signal, Templates: s.TemplateFiles, NumbersInstances: s.Instances > 0,
 		Input: s.Input, Aggregates: s.AggregateNames(),
 		Servers: s.Servers, Polls: at.Baseline.Polls(), OtherIDs: t.OtherIDs, Background: s.Background,
-		ComparesKeys: func(name string) bool { return s.HasOnlyKeys || slices.Contains(s.Copies, name) },
-		SharesTopic:  !p.isSingle(), Startup: at.Baseline.Pace.Startup, Timeout: p.clock.limit, Stdout: at.Stdout, Stderr: at.Stderr,
-		Policy: s.Policy, WithoutFaults: t.Purpose == trial.Learn, ThinsCalls: p.script.Goal != pace.AnyOutputs,
-		Launch: stage.Launch{Listen: []string{cmp.Or(s.Listen, anyPort)}, Cell: cell.Cell{Fault: t.Fault}},
+		IsUnnamed: s.IsUnnamed, IsApart: func(sink string) bool { return s.IsUnnamed(sink) && at.Baseline.Unnamed.KeepsApart(sink) },
+		SharesTopic: !p.isSingle(), Startup: at.Baseline.Pace.Startup, Timeout: p.clock.limit, Stdout: at.Stdout, Stderr: at.Stderr,
+		Project: s.Project, Copy: copyFor(t.Purpose), Policy: s.Policy, WithoutFaults: t.Purpose == trial.Learn, ThinsCalls: p.script.Goal != pace.AnyOutputs,
+		Launch: stage.Launch{Listen: []string{cmp.Or(s.Listen, anyPort)}, Cell: cell.Cell{Fault: t.Fault}, Partitions: s.Partitions},
+	}
+	for _, topic := range t.OnePartition {
+		c.Launch.OnePartition = append(c.Launch.OnePartition, naming.InRun(topic, p.Rec.Name))
+	}
+	if s.ComparesRoutes() {
+		c.Units = s.Units
 	}
 	if p.script.TwoInstances || s.ProcessCount() > 1 {
 		c.Launch.Listen = append(c.Launch.Listen, slices.Repeat([]string{anyPort}, s.ProcessCount())...)
@@ -193,6 +220,7 @@ func (p *Player) record() error {
 	if e, ok := errors.AsType[earlyEnd](err); ok {
 		r.Ending, err = recording.Ending(e), nil
 	}
+	r.Chosen = s.Kafka.ChosenTopics()
 	r.Reached, r.Trace, r.Events, r.Fed = p.Reached(), s.Kafka.Trace.State(), s.Kafka.Trace.Events(), s.Input.Locations()
 	r.Acts, r.FedAt = p.actsOfInput(), s.Input.Times()
 	r.MissedInput = p.hasMissedInput(s.Kafka.Trace.Acts())
@@ -273,7 +301,5 @@ func (p *Player) Note(kind trace.Kind, format string, args ...any) {
 type Broker interface {
 	stage.Broker
 	Seed() uint64
-	Workload() ended.Workload
-	ExpectWorkload(ended.Workload)
 	Verdict(ctx context.Context, q ...verdict.Query) (verdict.Report, error)
 }

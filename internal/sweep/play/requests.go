@@ -35,7 +35,10 @@ type RequestPlayer struct {
 	responded time.Time
 	injected  []trace.Location // bad records, which are no outputs
 
-	earlier compare.Run // the outputs after the request before, in a run without faults
+	beforeLag map[trace.Partition]int64 // what was written when BeginLag ended
+
+	earlier        compare.Run // the outputs after the request before, in a run without faults
+	earlierUnnamed compare.Run // the same, see recording.Unnamed
 
 	looked   time.Time
 	views    *state.Series

@@ -175,16 +175,26 @@ func hasAsMany(run compare.Run, other state.Change) bool {
 func (q *RequestPlayer) exchangeAlone(i int, g pace.Goal, assess func(*pace.Situation, *stage.Snapshot)) {
 	marks := q.Stage.Marks()
 	if i > 0 {
-		q.earlier = q.Rec.Outputs
+		q.earlier, q.earlierUnnamed = q.Rec.Outputs, q.Rec.Unnamed.Outputs
 	}
 	q.exchange(i, func() {
 		q.awaitFlow(g, assess)
+		q.keepChange(i)
 		x := &q.run.Exchanges[i]
-		x.Change = state.Diff(q.earlier, q.Rec.Outputs)
 		for n, proxy := range q.Stage.Proxies {
 			x.Calls = append(x.Calls, proxy.Calls.CallsSince(marks[n]))
 		}
 	})
+}
+
+// keepChange records how the last look differs from the state before a request.
+func (q *RequestPlayer) keepChange(request int) {
+	q.run.Exchanges[request].Change = state.Diff(q.earlier, q.Rec.Outputs)
+	u := &q.Rec.Unnamed
+	if u.Changes == nil {
+		u.Changes = map[int]state.Change{}
+	}
+	u.Changes[request] = state.Diff(q.earlierUnnamed, u.Outputs)
 }
 
 func (q *RequestPlayer) concludeAlone() {
@@ -192,11 +202,11 @@ func (q *RequestPlayer) concludeAlone() {
 		return
 	}
 	q.Stage.Outputs.PollLast() // lookLast would wait for the connections of processes that still run
-	q.Rec.Outputs = q.Stage.Outputs.Look()
+	q.Rec.Outputs, q.Rec.Unnamed.Outputs = q.Stage.Outputs.Look(), q.Stage.Outputs.Apart().Outputs
 	if q.Failed() {
 		return
 	}
-	q.run.Exchanges[len(q.run.Exchanges)-1].Change = state.Diff(q.earlier, q.Rec.Outputs)
+	q.keepChange(len(q.run.Exchanges) - 1)
 	q.survey()
 }
 

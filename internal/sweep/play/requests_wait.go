@@ -48,7 +48,7 @@ func (q *RequestPlayer) awaitFlow(g pace.Goal, assess func(*pace.Situation, *sta
 func (q *RequestPlayer) look() {
 	q.Stage.Outputs.Poll()
 	before := q.Rec.Outputs
-	q.Rec.Outputs = q.withoutInjected(q.Stage.Outputs.Look())
+	q.Rec.Outputs, q.Rec.Unnamed.Outputs = q.withoutInjected(q.Stage.Outputs.Look()), q.Stage.Outputs.Apart().Outputs
 	if q.views != nil && (q.view == nil || !reflect.DeepEqual(before, q.Rec.Outputs)) {
 		q.view, q.matched = q.views.Next(q.Rec.Outputs), nil
 	}
@@ -180,13 +180,14 @@ func (q *RequestPlayer) conclude() {
 	if m := q.match(); m.IsRight() || m.IsGivenUp || !m.MayHeal() {
 		return
 	}
-	outputs := q.Rec.Outputs
+	outputs, unnamed := q.Rec.Outputs, q.Rec.Unnamed.Outputs
 	q.stopAll(q.stopStalled())
 	q.awaitEnd(pace.SameEndAgain)
 	if slices.ContainsFunc([]recording.Ending{recording.Crashing, recording.TimedOut}, q.hasEnded) { // the restart is no fault of the cell
 		q.Rec.Ending, q.Rec.Outputs = recording.Completed, nil
 	}
 	q.run.Restarted, q.Rec.Outputs = q.Rec.Outputs, outputs
+	q.Rec.Unnamed.Restarted, q.Rec.Unnamed.Outputs = q.Rec.Unnamed.Outputs, unnamed
 }
 
 // stopAll sends SIGTERM to all processes. The next wait starts them again.

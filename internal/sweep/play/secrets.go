@@ -18,6 +18,7 @@ import (
 
 // CollectSecrets adds them to those of the Spec, and the names that must not be hidden.
 func CollectSecrets(s *spec.Spec, r *recording.Recording) {
+	r = r.WithUnnamed(nil)
 	for _, name := range namesIn(s, r) {
 		s.TableSecrets.AddNames(name, naming.PlainName(name, r.Name))
 	}
@@ -87,14 +88,11 @@ func isSecretPart(label, part string) bool {
 	if label == "" && !strings.ContainsFunc(part, unicode.IsDigit) {
 		return false // a long prefix, such as customerPreferencesByAccount
 	}
-	if uuidShape().MatchString(part) {
+	if text.IsUUID(part) {
 		return text.MayNameSecret(label) || text.IsSecretField(label, part)
 	}
 	return text.IsGenerated(part)
 }
-
-// uuidShape matches a value that is generated, too, but is the usual id of a row.
-var uuidShape = text.Regexp(`^[[:xdigit:]]{8}(-[[:xdigit:]]{4}){3}-[[:xdigit:]]{12}$`)
 
 // isOriginalSecret decides about a value that exists before the input, and so comes from the user's database.
 func isOriginalSecret(s *spec.Spec, column, value string, isKey bool) bool {
@@ -105,7 +103,7 @@ func isOriginalSecret(s *spec.Spec, column, value string, isKey bool) bool {
 		return false
 	}
 	if text.MayNameSecret(column) { // such as session_id
-		return text.IsGenerated(value) || uuidShape().MatchString(value)
+		return text.IsGenerated(value) || text.IsUUID(value)
 	}
 	// The key of a table of quotas may be an API key, whatever its column is called. If the input has it, it is rather the id of a customer.
 	return text.IsGenerated(value) && !isInInput(s, value)

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/fencepostmq/fencepost/internal/server"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trace"
@@ -36,7 +37,7 @@ var Once = surveying(func(p *Player) {
 	case s.Context().Err() != nil && len(s.Reader.Lives()) > 0:
 		s.Recover() //nolint:errcheck // the user has interrupted the run
 		p.Stop(stopDone)
-		if p.broker.Finish(s.Context()); !p.Spec.MayServe() {
+		if server.Of(p.broker).Finish(s.Context()); !p.Spec.MayServe() {
 			p.Rec.ExitCode = s.Reader.ExitCode()
 		}
 	}

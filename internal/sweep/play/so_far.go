@@ -66,9 +66,10 @@ func (p *Player) soFar(v *stage.Snapshot) *recording.Recording {
 	p.survey()
 	p.record() //nolint:errcheck // the stage keeps its error
 	if r.Requests == nil {
-		survey.Settled, r.Outputs, r.OtherKeys = v.Settled, p.Stage.Outputs.Look(), p.Stage.OtherKeys()
+		survey.Settled, r.Outputs, r.Unnamed.Outputs = v.Settled, p.Stage.Outputs.Look(), p.Stage.Outputs.Apart().Outputs
 	} else {
 		r.Requests = &recording.RequestRun{Exchanges: slices.Clone(r.Requests.Exchanges)}
+		r.Unnamed.Changes = maps.Clone(r.Unnamed.Changes)
 	}
 	return new(*r)
 }

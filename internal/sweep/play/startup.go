@@ -1,13 +1,16 @@
 package play
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/server"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
+	"github.com/fencepostmq/fencepost/internal/sweep/compare/naming"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/guard/otherserver"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
@@ -54,9 +57,16 @@ func (p *Player) awaitFirstRead() (v *stage.Snapshot, connected time.Time) {
 	s := p.Stage
 	waited := time.Now() // when it last had a reason to wait
 	connected = waited
+	notInPart := waited // when it last has not read only a part of the chosen partitions
 	v = p.Await(func(v *stage.Snapshot) bool {
 		if !v.Connected {
 			connected = time.Now()
+		}
+		if topic := p.partlyRead(v); topic == "" {
+			notInPart = time.Now()
+		} else if time.Since(notInPart) >= p.Spec.Timers.Lost {
+			s.Fail(errors.New("the program reads only one partition of " + phrase.TopicList([]string{topic})))
+			return true
 		}
 		if p.Base.Pace.NeedsRecord && s.Input.Fed() == 0 { // an earlier run has shown that it would wait for ever
 			return time.Since(connected) >= p.Spec.Timers.Quiet
@@ -77,10 +87,28 @@ func (p *Player) awaitFirstRead() (v *stage.Snapshot, connected time.Time) {
 	return v, connected
 }
 
+// partlyRead returns an input topic with partitions of the sweep's choice, of which the program reads some but not all, or "".
+func (p *Player) partlyRead(v *stage.Snapshot) string {
+	isRead, isUnread := map[string]bool{}, map[string]bool{}
+	for partition := range p.Stage.Input.Ends() {
+		if _, ok := v.Current(trace.ReaderInstance).Positions[partition]; ok {
+			isRead[partition.Topic] = true
+		} else {
+			isUnread[partition.Topic] = true
+		}
+	}
+	for _, topic := range p.Stage.Kafka.ChosenTopics() {
+		if isRead[topic] && isUnread[topic] {
+			return naming.PlainName(topic, p.Rec.Name)
+		}
+	}
+	return ""
+}
+
 // notReady says why the program does not read its input.
 func (p *Player) notReady(v *stage.Snapshot, waited time.Duration) error {
 	s := p.Stage
-	if err := p.broker.UpstreamError(); err != nil {
+	if err := server.Of(p.broker).Backend.Unreachable(); err != nil {
 		return err
 	}
 	if exits := p.exits[s.Reader]; exits > 0 && p.Rec.Restarts > 0 && p.Rec.ExitCode == 0 { // waited is only the age of the last process

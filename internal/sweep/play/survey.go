@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/cell/launch"
 	"github.com/fencepostmq/fencepost/internal/ended"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
@@ -30,7 +31,7 @@ import (
 var (
 	InWaves = withoutFaults((*Player).feedInWaves, func(*Player) {})
 	AtOnce  = withoutFaults(func(p *Player) {
-		if p.Trial.OtherIDs { // so that running totals differ, as ids do
+		if p.Trial.OtherIDs || p.Stage.Input.HasChosenPartitions() { // so that all differs which depends on the order of the partitions
 			p.feedBackwards()
 		}
 	}, (*Player).surveyReplay)
@@ -144,6 +145,7 @@ func (p *Player) learnPolls(isIdle bool) {
 
 func (p *Player) lookEarly() {
 	p.Rec.Survey.Early = p.lookNow()
+	p.Rec.Unnamed.Early = p.Stage.Outputs.Apart().Outputs
 }
 
 // checkCounts fails a run without faults if a topic does not have the number of records that the user expects. The
@@ -224,11 +226,13 @@ func (p *Player) survey() {
 		return
 	}
 	s, v := p.Stage, p.Rec.Survey
-	v.Seed, v.Workload, v.Criteria, v.Ordered, v.Attached = p.broker.Seed(), p.broker.Workload(), s.Kafka.Server.Journal.Criteria(), s.Kafka.Server.Config.Ordered, s.Kafka.Server.UsedByTests.Load()
+	v.Seed, v.Workload, v.Criteria, v.Ordered, v.Attached = p.broker.Seed(), launch.Workload(p.broker), s.Kafka.Server.Journal.Criteria(), s.Kafka.Server.Config.Ordered, s.Kafka.Server.UsedByTests.Load()
 	v.Pace, v.OtherServers, v.Unserved, v.Tables = p.meter.pace, p.meter.otherServers(), s.Kafka.Server.Wire.Unserved(), s.Outputs.Tables()
 	v.Pace.Stubborn = slices.ContainsFunc(s.Reader.Lives(), func(l lifecycle.Life) bool { return l.Stubborn })
 	v.Usage = s.Measure()
 	s.CompleteEarly(v.Early)
+	unnamed := &p.Rec.Unnamed
+	unnamed.Tables = s.Outputs.Apart().Tables
 	for _, proxy := range s.Proxies {
 		v.Unreadable, v.ExpiringKeys = append(v.Unreadable, proxy.Unreadable...), append(v.ExpiringKeys, proxy.Expiring...)
 	}
@@ -240,6 +244,7 @@ func (p *Player) survey() {
 		v.Calls[i].Streams = dependency.StreamPoints(calls)
 		v.Calls[i].HasTwoPhases = slices.ContainsFunc(proxy.Calls.CallsSince(0), dependency.Call.PreparesTransaction)
 		v.WrittenTables = append(v.WrittenTables, writtenTables(v.Tables, slices.Concat(v.Calls[i].Idle, calls))...)
+		unnamed.WrittenTables = append(unnamed.WrittenTables, writtenTables(unnamed.Tables, slices.Concat(v.Calls[i].Idle, calls))...)
 		if points := dependency.Points(nil, calls); proxy.Name() == spec.RegistryVariable {
 			v.Calls[i].Points = points[:min(1, len(points))]
 		}

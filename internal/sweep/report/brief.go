@@ -50,7 +50,7 @@ func briefNotCompared(r *result.Result) string {
 			fields = append(fields, compare.FieldName(s.Name, f.Field))
 		}
 	}
-	return strings.Join(nonEmpty(append(append(keyItems(r), sinks.items()...), text.JoinSome(fields, maxBriefFields, "more field"))...), "; ")
+	return strings.Join(nonEmpty(append(append(unnamedItems(r), sinks.items()...), text.JoinSome(fields, maxBriefFields, "more field"))...), "; ")
 }
 
 // briefKinds names the kinds that may be handlers. The row "not tried" counts those that are left out.

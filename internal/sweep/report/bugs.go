@@ -67,11 +67,8 @@ func Found(f *result.Finding, style Style) string {
 
 // standing says why a bug breaks nothing, after a space.
 func standing(f *result.Finding) string {
-	switch {
-	case f.Known:
+	if f.Known {
 		return " [known]"
-	case f.Unconfirmed:
-		return " [not confirmed]"
 	}
 	return ""
 }
@@ -82,7 +79,7 @@ func isKnown(c *result.CellResult) bool {
 
 // isExcused reports whether a cell would break without an earlier report.
 func isExcused(c *result.CellResult) bool {
-	return slices.ContainsFunc(c.Problems, func(p result.Problem) bool { return p.Known || p.Unconfirmed })
+	return slices.ContainsFunc(c.Problems, func(p result.Problem) bool { return p.Known })
 }
 
 // otherChanges counts the bugs that are not new.
@@ -90,7 +87,7 @@ func otherChanges(r *result.Result) string {
 	c := r.Changes
 	return also(
 		counted(c.Count(result.StillThere), "is still there", "are still there"), counted(c.Count(result.BugGone), "is gone", "are gone"),
-		counted(c.Count(result.NotTried), "was not tried", "were not tried"), counted(c.Count(result.Unconfirmed), "showed in only one run", "showed in only one run"))
+		counted(c.Count(result.NotTried), "was not tried", "were not tried"))
 }
 
 // changes returns a row for each change since an earlier report.
@@ -131,9 +128,7 @@ func changeLines(all *result.Changes, f result.ChangedFinding) (lines []string) 
 		harms, classes, isUntried = text.AppendNew(harms, harm), text.AppendNew(classes, string(b.Class)), isUntried && all.Of(b).Untried
 	}
 	line := text.JoinAnd(harms) + ", after " + strings.Join(classes, ", or ")
-	if f.Status == result.Unconfirmed {
-		line += "; only one run has shown it, so try --repeat 10 --only " + all.Of(f.Bugs[0]).Cells[0]
-	} else if isUntried {
+	if isUntried {
 		line += "; this was not tried before"
 	}
 	if f.Status == result.NotTried {

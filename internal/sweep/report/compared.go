@@ -42,11 +42,14 @@ func withoutFaults(r *result.Result) (items []string) {
 			phrases = phrases[1:]
 		}
 	}
-	for _, phrase := range phrases {
-		items = append(items, "without faults: "+phrase)
+	for _, fact := range phrases {
+		items = append(items, "without faults: "+fact)
 	}
 	if r.InOrder {
 		items = append(items, "each input file is fed after the program has handled the one before, in the order of the flags")
+	}
+	if len(r.TwoPartitions) > 0 {
+		items = append(items, "two partitions for "+phrase.TopicList(r.TwoPartitions)+"; --topic NAME:N gives another number")
 	}
 	if r.GroupedByID {
 		items = append(items, "input records without a key go to one partition if they share an id, because the runs without faults disagree otherwise")
@@ -122,7 +125,7 @@ func notCompared(r *result.Result) []string {
 			sinks.add(s.Name, ", which the program writes before it has input")
 		}
 	}
-	return slices.Concat(keyItems(r), sinks.items(), skippedFields(r))
+	return slices.Concat(unnamedItems(r), sinks.items(), skippedFields(r))
 }
 
 // withoutTrivia returns a result that does not list Result.Trivia as not compared.
@@ -153,15 +156,17 @@ func comparesOnlyCounts(r *result.Result) bool {
 	return len(r.Compared) > 0
 }
 
-// keyItems names the keys of Redis that are no outputs.
-func keyItems(r *result.Result) (items []string) {
-	add := func(tables []string, why string) {
-		if tables != nil {
-			items = append(items, "the keys "+text.JoinAnd(text.FirstFew(tables, phrase.MaxListed))+", "+why)
-		}
+// unnamedItems names the keys of Redis and the routes that are not compared.
+func unnamedItems(r *result.Result) (items []string) {
+	if r.ExpiringKeys != nil {
+		items = append(items, "the keys "+text.JoinAnd(text.FirstFew(r.ExpiringKeys, phrase.MaxListed))+", which have a time to live")
 	}
-	add(r.ExpiringKeys, "which have a time to live")
-	add(r.OtherKeys, "which only --copy makes outputs")
+	if r.Varying != nil {
+		items = append(items, phrase.PlaceList(r.Varying)+", because the runs without faults disagree there")
+	}
+	if r.WithoutID != nil {
+		items = append(items, phrase.PlaceList(r.WithoutID)+", which have no id of the input")
+	}
 	return items
 }
 

@@ -38,6 +38,7 @@ func FormatOf(name string) Format {
 
 // Write writes a report. Only text has a style.
 func Write(w io.Writer, r *result.Result, format Format, style Style) error {
+	r = r.WithoutLogsOfPasses()
 	switch format {
 	case JSON:
 		return writeJSON(w, r)

@@ -17,6 +17,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/judge"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
+	"github.com/fencepostmq/fencepost/internal/sweep/program/logs"
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
 	"github.com/google/go-cmp/cmp"
 )
@@ -240,6 +241,21 @@ func TestWidestLoss(t *testing.T) {
 	for _, want := range []string{"--- Bug 1: 28 records were lost when", "lost  three items", "in the same run: 28 movements", "28 records were lost in movements (with damage in levels)"} {
 		if !strings.Contains(got, want) {
 			t.Errorf("the report lacks %q:\n%s", want, got)
+		}
+	}
+}
+
+func TestPassingCellHasNoLog(t *testing.T) {
+	for _, format := range []Format{JSON, JUnit, HTML} {
+		r := passing()
+		for i := range r.Cells {
+			c := &r.Cells[i]
+			c.Output, c.FirstOutput = "log of a pass", "log of a pass"
+			c.Problems = []result.Problem{{Problem: judge.Problem{Outcome: cell.Duplicated, Log: &logs.Quote{Lines: []string{"log of a pass"}}}}}
+		}
+		breakCell(r, "offset_commit/after/kill/last", judge.Problem{Outcome: cell.Lost}).Output = "log of a bug"
+		if got := written(t, r, format, false); strings.Contains(got, "log of a pass") || !strings.Contains(got, "log of a bug") {
+			t.Errorf("the report in %s is:\n%s", format, got)
 		}
 	}
 }

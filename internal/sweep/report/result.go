@@ -42,7 +42,7 @@ func resultLine(r *result.Result) string {
 			known++
 		}
 	}
-	limits := nonEmpty(counted(len(r.Untested), "untested part"), counted(known, "known bug"), counted(len(bugs(r))-known, "unconfirmed bug"))
+	limits := nonEmpty(counted(len(r.Untested), "untested part"), counted(known, "known bug"))
 	if slices.ContainsFunc(r.Cells, func(c result.CellResult) bool { return c.Outcome == cell.Blocked }) {
 		limits = append(limits, "a partition blocked by one record")
 	}

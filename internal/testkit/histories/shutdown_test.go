@@ -10,7 +10,7 @@ import (
 )
 
 const (
-	// shutdownTimeout is the timeout of each shutdown. fencepost.Broker.Close has a shorter one.
+	// shutdownTimeout is the timeout of each shutdown. kafkatest.Broker.Close has a shorter one.
 	shutdownTimeout = time.Second
 	// hour is longer than any timeout in these histories.
 	hour = int32(time.Hour / time.Millisecond)

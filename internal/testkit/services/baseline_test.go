@@ -70,12 +70,12 @@ func TestBaseline(t *testing.T) {
 			t.Error(r)
 		}
 	})
-	t.Run("a bug that shows in only one run is not new", func(t *testing.T) {
+	t.Run("a bug that shows in only one run is new", func(t *testing.T) {
 		r := sweepDesign(t, plain(design{Key: true}), func(o *sweep.Options) {
 			o.Only, o.Earlier, o.Parallel = []string{"backlog"}, saved, 1
 			withBugIn(o, plain(design{Latest: true, Key: true}), 4)
 		})
-		if !r.Passed() || !strings.Contains(r.String(), "not confirmed  "+lost+"a stop or handover") {
+		if r.State() != result.Failed || !strings.Contains(r.String(), "has 1 new bug") {
 			t.Error(r)
 		}
 	})

@@ -4,10 +4,9 @@
 package services
 
 import (
-	"slices"
+	"strings"
 	"testing"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/model/note"
 	"github.com/fencepostmq/fencepost/internal/testkit/simtest"
 )
 
@@ -23,7 +22,7 @@ func TestServices(t *testing.T) {
 		d := designOf(seed)
 		s := sweepDesign(t, d, nil)
 		all := s.score()
-		if !d.StaysBroken && slices.ContainsFunc(s.Notes, func(n note.Note) bool { return n.Name == "moved" }) {
+		if !d.StaysBroken && strings.Contains(s.String(), lateMoves) {
 			all.add(falseNote, "moved")
 		}
 		return s, all

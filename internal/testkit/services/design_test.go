@@ -58,6 +58,7 @@ type design struct {
 	AddsAgain    bool // the Key drops the repeated row, but the balance grows
 
 	Records, Partitions int
+	IsUnnumbered        bool // the user gives no topic a number of partitions, so the sweep chooses Partitions
 
 	// No seed chooses these.
 	Assigns       bool // it reads all partitions from their start, without a group
@@ -154,6 +155,9 @@ func (d *design) stalls() (all []flaw) {
 	canFail := d.Sink != toFile
 	if d.OnFailure == staysStuck && canFail {
 		all = append(all, "hangs after a failed write")
+	}
+	if d.StaysBroken && d.OnFailure == movesFailure && d.Retries == 0 && canFail { // a retry connects again
+		all = append(all, "makes dead letters until its next start")
 	}
 	skips := d.OnFailure == skipsFailure && canFail || d.IgnoresBody || d.SkipsDeadLetter
 	if skips && d.Commits == never {

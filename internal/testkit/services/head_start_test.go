@@ -6,7 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/fencepostmq/fencepost/internal/ended"
+	"github.com/fencepostmq/fencepost/internal/server"
+	"github.com/fencepostmq/fencepost/internal/server/backend"
 	"github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 	"github.com/fencepostmq/fencepost/internal/sweep/play/stage"
@@ -38,11 +39,21 @@ func inWorld(change func(*world) play.Broker) func(*sweep.Options) {
 	}
 }
 
-type realCluster struct{ *world }
+// A realCluster says that it is one once a service has started, and so lets the sweep create its usual topics before.
+type realCluster struct {
+	backend.Backend
+	world *world
+}
 
-func (c realCluster) Workload() ended.Workload {
-	w := c.world.Workload()
-	w.Upstream = true
+func (c realCluster) IsReal() bool {
+	c.world.mu.Lock()
+	defer c.world.mu.Unlock()
+	return len(c.world.services) > 0
+}
+
+func inRealCluster(w *world) play.Broker {
+	s := server.Of(w)
+	s.Backend = realCluster{s.Backend, w}
 	return w
 }
 
@@ -80,7 +91,7 @@ func TestHeadStart(t *testing.T) {
 			sweep: service(design{Sink: toTable, Key: true}), change: func(o *sweep.Options) { beginWith(o, func(p *proc) { p.onTerm = func() {} }) }, passes: true,
 		},
 		"an application that computes while it is idle": {sweep: application(appDesign{Flow: viaOutbox, PollEvery: time.Second / 10, Spins: true}), passes: true},
-		"a real cluster": {sweep: service(design{Sink: toTable, Key: true}), change: inWorld(func(w *world) play.Broker { return realCluster{w} }), passes: true},
+		"a real cluster": {sweep: service(design{Sink: toTable, Key: true}), change: inWorld(inRealCluster), passes: true},
 		"another server": {sweep: service(design{Sink: toTable, Key: true}), passes: true, change: inWorld(func(w *world) play.Broker {
 			w.peers = []netip.AddrPort{netip.MustParseAddrPort("127.0.0.1:" + unusedPort)}
 			return w

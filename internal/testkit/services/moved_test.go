@@ -9,8 +9,11 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep"
 )
 
+// lateMoves is in the report of a program that keeps making dead letters.
+const lateMoves = "after the fault was over"
+
 func TestMoved(t *testing.T) {
-	const late, forbidden = "records that arrive after a fault is over", "this fails because of --forbid moved"
+	const late, forbidden = lateMoves, "this fails because of --forbid moved"
 	for _, c := range []struct {
 		name, cell string
 		design     design
@@ -18,8 +21,9 @@ func TestMoved(t *testing.T) {
 		passes     bool
 		says, not  string
 	}{
-		{"it never connects again", "STORE/before/cut/1", design{OnFailure: movesFailure, StaysBroken: true}, nil, true, late, forbidden},
-		{"it never produces again", "fatal", design{Sink: toTopic, OnFailure: movesFailure, StaysBroken: true}, nil, true, late, forbidden},
+		{"it never connects again", "STORE/before/cut/1", design{OnFailure: movesFailure, StaysBroken: true}, nil, false, late, forbidden},
+		{"only a balance shows it", "STORE/before/cut/1", design{Sink: toBalance, Key: true, OnFailure: movesFailure, StaysBroken: true}, nil, false, late, forbidden},
+		{"it never produces again", "fatal", design{Sink: toTopic, OnFailure: movesFailure, StaysBroken: true}, nil, false, late, forbidden},
 		{"it moves one record", "STORE/before/cut/1", design{OnFailure: movesFailure}, nil, true, "moved", late},
 		{"it moves one record after a Produce", "fatal", design{Sink: toTopic, OnFailure: movesFailure}, nil, true, "moved", late},
 		{"that is forbidden", "STORE/before/cut/1", design{OnFailure: movesFailure}, []string{"moved"}, false, forbidden, late},

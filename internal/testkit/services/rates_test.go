@@ -3,11 +3,11 @@ package services
 import (
 	"fmt"
 	"math"
-	"os"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
 )
 
 // This file counts the saved results, without any sweep. A verdict that varies counts as the mistake.
@@ -117,18 +117,7 @@ func percent(n, of int) float64 { return math.Round(100 * float64(n) / float64(o
 
 // publish checks the part of a page that matches a pattern, or writes it with -update.
 func publish(t *testing.T, page, pattern, want string) {
-	data, err := os.ReadFile(page)
-	if err != nil {
-		t.Fatal(err)
-	}
-	got := regexp.MustCompile(pattern).FindString(string(data))
-	switch {
-	case got == want:
-	case got == "" || !*update:
-		t.Errorf("%s has\n%s\nand the saved results give\n%s\nrun this test with -update", page, got, want)
-	default:
-		if err := os.WriteFile(page, []byte(strings.Replace(string(data), got, want, 1)), 0o644); err != nil {
-			t.Fatal(err)
-		}
+	if err := fixture.CheckMatch(page, "("+pattern+")", want, *update); err != nil {
+		t.Error(err)
 	}
 }

@@ -12,11 +12,11 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/server"
 	"github.com/fencepostmq/fencepost/internal/server/backend"
 	"github.com/fencepostmq/fencepost/internal/sweep/play/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/program/process"
+	"github.com/fencepostmq/fencepost/kafkatest"
 )
 
 // The names that the service and the sweep's flags agree on. A style translates those of the topics.
@@ -33,7 +33,7 @@ const (
 
 // A world is the broker, the machine and the store of one run.
 type world struct {
-	*fencepost.Broker
+	*kafkatest.Broker
 	style
 	design *design
 	name   string
@@ -68,31 +68,38 @@ type world struct {
 const firstBrokerPort = 9092
 
 func newWorld(d *design, l stage.Launch) (*world, error) {
-	options := []fencepost.Option{
-		fencepost.InMemory(), fencepost.Seed(42), stage.Traced, fencepost.OnKill(l.Kill),
-		fencepost.Topic(d.topic(deadTopic), 1),
+	options := []kafkatest.Option{
+		kafkatest.InMemory(), kafkatest.Seed(42), stage.Traced, kafkatest.OnKill(l.Kill),
 	}
+	input, output := d.Partitions, 1
+	if d.IsUnnumbered {
+		options, input, output = append(options, l.ChoosePartitions), -1, -1
+		inRun := *d
+		inRun.Partitions = max(1, int(l.Partitions))
+		d = &inRun
+	}
+	options = append(options, kafkatest.Topic(d.topic(deadTopic), output))
 	for _, topic := range d.inputs() {
-		options = append(options, fencepost.Topic(d.topic(topic), d.Partitions))
+		options = append(options, kafkatest.Topic(d.topic(topic), input))
 	}
 	if d.Sink == toTopic || d.hasOutbox() {
 		for _, topic := range d.ownNames(invoicesTopic) {
-			options = append(options, fencepost.Topic(d.topic(topic), 1))
+			options = append(options, kafkatest.Topic(d.topic(topic), output))
 		}
 	}
 	if d.OnFailure == retriesByTopic {
-		options = append(options, fencepost.Topic(d.topic(retryTopic), d.Partitions))
+		options = append(options, kafkatest.Topic(d.topic(retryTopic), input))
 	}
 	if d.Metrics != "" {
-		options = append(options, fencepost.Topic(d.topic(metricsTopic), 1))
+		options = append(options, kafkatest.Topic(d.topic(metricsTopic), output))
 	}
 	if d.AtLeastOnce {
-		options = append(options, fencepost.Expect("at-least-once"))
+		options = append(options, kafkatest.Expect("at-least-once"))
 	}
 	if l.Cell.Rule != "" {
-		options = append(options, fencepost.Fault(l.Cell.Rule))
+		options = append(options, kafkatest.Fault(l.Cell.Rule))
 	}
-	b, err := fencepost.Run(options...)
+	b, err := kafkatest.Run(options...)
 	if err != nil {
 		return nil, err
 	}

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/cluster"
-	"github.com/fencepostmq/fencepost/internal/fault"
 	"github.com/fencepostmq/fencepost/internal/testkit/simtest"
 	"github.com/fencepostmq/fencepost/internal/wire"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -70,12 +69,15 @@ func (w *world) slowDown(next wire.Handler) wire.Handler {
 // Brokers returns the number of brokers.
 func (w *world) Brokers() int { return w.Broker.Brokers() }
 
-// CheckMove allows rules with the action move. With the next three methods a world is a fault.Cluster.
-func (w *world) CheckMove() error {
-	if w.Brokers() == 1 {
-		return fault.ErrOneBroker
-	}
-	return nil
+// CheckMove allows rules with the action move. With the next methods a world is a fault.Cluster.
+func (w *world) CheckMove() error { return nil }
+
+func (w *world) HasOneBroker() bool { return w.Brokers() == 1 }
+
+func (w *world) Reelect(tp wire.TopicPartition) { w.Broker.Reelect(tp.Topic, tp.Partition) }
+
+func (w *world) NameLeaders(req *wire.Request, resp *kmsg.ProduceResponse) {
+	w.Broker.NameLeaders(req, resp)
 }
 
 // CrashNode crashes a broker and starts it again.

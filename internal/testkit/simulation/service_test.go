@@ -9,8 +9,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/testkit/simtest"
+	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
@@ -27,7 +27,7 @@ func TestServices(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			a := drawService(rand.New(rand.NewPCG(seed, 0)))
 			copies, v := a.run(t)
-			switch silent := v.State == fencepost.ExactlyOnce && len(v.Topics[0].Doubts) == 0; {
+			switch silent := v.State == kafkatest.ExactlyOnce && len(v.Topics[0].Doubts) == 0; {
 			case copies > 0:
 				if duplicated++; silent {
 					missed++
@@ -68,9 +68,9 @@ func drawService(r *rand.Rand) *service {
 }
 
 // run returns the number of stored records beyond one for each order, and the verdict.
-func (a *service) run(t *testing.T) (copies int, v fencepost.Verdict) {
+func (a *service) run(t *testing.T) (copies int, v kafkatest.Verdict) {
 	const orders = 6
-	b, err := fencepost.Run(fencepost.InMemory(), fencepost.Topic("orders", 1), fencepost.Fault(a.fault))
+	b, err := kafkatest.Run(kafkatest.InMemory(), kafkatest.Topic("orders", 1), kafkatest.Fault(a.fault))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -146,7 +146,7 @@ func (a *service) run(t *testing.T) (copies int, v fencepost.Verdict) {
 	for _, r := range records {
 		contents[string(r.Value)] = true
 	}
-	v, err = b.Verdict(t.Context(), fencepost.Query{Final: true})
+	v, err = b.Verdict(t.Context(), kafkatest.Query{Final: true})
 	if err != nil {
 		t.Fatal(err)
 	}

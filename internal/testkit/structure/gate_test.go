@@ -34,7 +34,7 @@ func TestOnlyGateDecides(t *testing.T) {
 	}
 }
 
-// assignedFields describes each assignment to Breaks, IsOpen, Forbidden, Known or Unconfirmed in a file, also in a literal or through a pointer.
+// assignedFields describes each assignment to Breaks, IsOpen, Forbidden or Known in a file, also in a literal or through a pointer.
 func assignedFields(t *testing.T, path string) (all []string) {
 	files := token.NewFileSet()
 	file, err := parser.ParseFile(files, path, nil, 0)
@@ -45,7 +45,7 @@ func assignedFields(t *testing.T, path string) (all []string) {
 		if field, ok := target.(*ast.SelectorExpr); ok {
 			target = field.Sel
 		}
-		if name, ok := target.(*ast.Ident); ok && slices.Contains([]string{"Breaks", "IsOpen", "Forbidden", "Known", "Unconfirmed"}, name.Name) {
+		if name, ok := target.(*ast.Ident); ok && slices.Contains([]string{"Breaks", "IsOpen", "Forbidden", "Known"}, name.Name) {
 			all = append(all, files.Position(name.Pos()).String()+" assigns "+name.Name)
 		}
 	}

@@ -28,6 +28,9 @@
 // was read again, that no later transaction has the same offsets, and that the key never came again. In rule 7, the right number of records
 // refutes a guess, unless a copy may stand in for another record: one failed, or a group has skipped input or has a lag.
 //
+// A suite shares its fault rules between tests that were not written for them. Such a fault counts only as far as the program may
+// have seen it (shared.go).
+//
 // A history that the rules cannot decide is a doubt, not a reason for another rule.
 package check
 
@@ -80,6 +83,8 @@ const (
 type Result struct {
 	Topics map[facts.Topic]*Topic
 	Groups []*Group
+
+	HasSlowRetry bool // an idempotent producer has needed AppTimeout or more to cure a shared fault
 }
 
 // A Topic is the result for one topic. It fails if it has findings, repeats, lost records, a wrong count or a group that skipped records.
@@ -96,10 +101,17 @@ type Topic struct {
 	Overruled  int      // findings that the truth has removed
 	HasEqual   bool     // the program has written equal records, not counting retries
 
+	lastWrite *facts.Exchange // of the last batch that was no recognized retry; nil for none
+
 	extra      int  // stored copies beyond the first of each intent
 	onPurpose  bool // the application writes equal records
 	identified bool // a record has an identity
 	anonymous  bool // a record has none
+}
+
+// IsWrittenAfter reports whether a client has written to the topic after the response to a request.
+func (t *Topic) IsWrittenAfter(e *facts.Exchange) bool {
+	return t.lastWrite != nil && t.lastWrite.Compare(e) > 0 && !t.lastWrite.Arrived.Before(e.Responded)
 }
 
 // A Finding is one record that is wrong.
@@ -108,6 +120,8 @@ type Finding struct {
 	Intent Intent
 	Guess  bool          // the run may be right, because the finding rests on rule 4 or 5
 	Repeat *facts.Repeat // the scan has found these duplicates, too; nil otherwise
+
+	KeyAgain bool // for Missing: a later record with its key is stored
 }
 
 // Transaction returns the transaction that the finding is about, nil for none.
@@ -135,6 +149,7 @@ type Doubt struct {
 	Example   *facts.Record // nil for none
 	Group     string        // for DoubtReadAgain and DoubtPassed
 	Ambiguous bool          // see Group
+	Provoked  bool          // a fault may have caused it
 	Resumed   bool          // for DoubtAborted: the transaction may have had records before the broker's start
 
 	// The records that it is about, if the history has them.
@@ -152,12 +167,16 @@ type checker struct {
 	txns     []*Transaction
 	groupsOf map[string]map[string]bool // by transactional id: the groups whose offsets it commits
 	groups
+
+	slowRetries slowRetries
+	firstFault  facts.Exchange // has the time of FirstFault, and its request if that was a Produce
 }
 
 // Check applies the rules. It changes none of its arguments. Its time grows with n log n, and its memory with n, for n records and requests.
 func Check(h *facts.History, log facts.Log, truth Truth) Result {
 	c := newChecker(h, log, truth)
 	all := batchesOf(h.Deliveries)
+	c.discountSharedFaults(all)
 	findBehind(all)
 	findReconnected(all)
 	c.findTransactions(all)
@@ -174,6 +193,7 @@ func Check(h *facts.History, log facts.Log, truth Truth) Result {
 	c.checkTruth()
 	c.checkScans()
 	c.checkRestart()
+	c.findProvoked()
 	return c.result
 }
 

@@ -49,9 +49,6 @@ func (c *checker) unsettled(all []*batch, before uint64) map[*batch]bool {
 		facts.Producer
 		sequence int32
 	}
-	sameRecords := func(a, b *batch) bool {
-		return slices.EqualFunc(a.Records, b.Records, func(x, y facts.Record) bool { return x.Hash == y.Hash })
-	}
 	attempts := map[numbered][]*batch{}
 	for _, b := range all {
 		if b.ID >= 0 {
@@ -64,7 +61,7 @@ func (c *checker) unsettled(all []*batch, before uint64) map[*batch]bool {
 	for _, b := range all {
 		last := b
 		if same := attempts[numbered{b.Partition, b.Producer, b.Sequence}]; len(same) > 0 {
-			if last = same[len(same)-1]; slices.ContainsFunc(same, func(o *batch) bool { return !sameRecords(o, b) }) {
+			if last = same[len(same)-1]; slices.ContainsFunc(same, func(o *batch) bool { return !haveSameRecords(o, b) }) {
 				last = nil
 			}
 		}

@@ -22,7 +22,8 @@ type Group struct {
 	// Ambiguous means that another group may have been sent what counts for this one, or the reverse. Its skips then count as Passed.
 	Ambiguous bool
 
-	doubted bool
+	doubted  bool
+	provoked bool // see reader
 }
 
 func (g *Group) reads(in facts.Input) bool { return in.Group == g.Name && in.Topic == g.Topic }
@@ -100,6 +101,7 @@ type reader struct {
 	replayed    *facts.GroupEvent // that caused the last replay
 	why         Rewind
 	fetched     bool
+	provoked    bool // a fault may have made it read input again
 }
 
 // checkGroups follows each group through each partition that it was sent.
@@ -213,6 +215,7 @@ func (c *checker) sent(r *reader, e, joined *facts.GroupEvent) {
 			c.replays = append(c.replays, replay{e.Topic, first, e.At, cause.Rule})
 		}
 		r.replayed, c.readAgainAt[e.Group] = cause, e.At
+		r.provoked = r.provoked || c.provokesReplay(e.At)
 		for _, s := range again {
 			r.twice.Add(s)
 		}
@@ -237,7 +240,7 @@ func (r *reader) jumpTo(offset int64) {
 func (r *reader) addTo(g *Group, partition int32) {
 	g.Consumed += r.log.Count(r.ever...)
 	g.ReadAgain += r.log.Count(r.twice...)
-	g.Why = max(g.Why, r.why)
+	g.Why, g.provoked = max(g.Why, r.why), g.provoked || r.provoked
 	done := max(r.start, r.committed)
 	if r.log != nil {
 		g.Lag += r.log.Count(facts.Span{From: done, To: r.log.End})

@@ -63,7 +63,7 @@ func (c *topicChecker) reason(x Intent, b *Send) (Reason, string) {
 		return reasonInTransaction(a, b)
 	}
 	if c.gaveUpWaiting(x, b) {
-		return ReasonWaited, ""
+		return ReasonWaited, c.slowRetries.ruleBetween(c.writtenAt(x[0]), a.Outcome.Responded)
 	}
 	d, e, last := a.First(), b.First(), a.Copies[len(a.Copies)-1].batch
 	if d.Request == e.Request {
@@ -106,7 +106,8 @@ func (c *topicChecker) gaveUpWaiting(x Intent, b *Send) bool {
 	if x.Last().Time == b.Time { // the application sets the timestamps itself
 		apart = b.First().Arrived.Sub(x[0].First().Arrived)
 	}
-	waitedUnderFault := c.faultBefore(responded) && responded.Sub(began) >= AppTimeout
+	underFault := c.faultBefore(responded) || c.slowRetries.ruleBetween(began, responded) != ""
+	waitedUnderFault := underFault && responded.Sub(began) >= AppTimeout
 	soonAfter := again.Sub(responded) < 2*AppTimeout
 	return waitedUnderFault && apart >= AppTimeout && soonAfter
 }

@@ -39,6 +39,7 @@ func (parent *checker) checkTopic(t *Topic, batches []*batch) {
 	c := &topicChecker{checker: parent, Topic: t, batches: batches}
 	c.findInLog()
 	c.findTrouble()
+	c.findLastWrite()
 	c.findRestartedSequences()
 	all := c.classes()
 	classes, matched := make([]class, 0, len(all)), make([]Intent, 0, len(all))
@@ -66,6 +67,14 @@ func (parent *checker) checkTopic(t *Topic, batches []*batch) {
 	c.checkGaps()
 	if !c.FirstFault.IsZero() && slices.ContainsFunc(batches, func(b *batch) bool { return b.Response == facts.NotRequested }) {
 		c.doubt(DoubtUnacknowledged, 0, nil)
+	}
+}
+
+func (c *topicChecker) findLastWrite() {
+	for _, b := range c.batches {
+		if !b.Recognized {
+			c.lastWrite = &b.Exchange
+		}
 	}
 }
 
@@ -98,10 +107,15 @@ func (c *topicChecker) checkClass(k class) {
 		visible, c.extra = visible+min(len(stored), 1), c.extra+max(len(stored)-1, 0)
 		elsewhere = elsewhere || x[0].First().Connection != k.intents[0][0].First().Connection
 	}
-	if visible > 1 && (elsewhere || !c.FirstFault.IsZero() || len(c.readAgainAt) > 0) {
+	if visible > 1 && (elsewhere || c.isDisturbed(k.newest) || len(c.readAgainAt) > 0) {
 		d := c.doubt(DoubtEqual, visible-1, k.newest.Record)
 		d.Intents = append(d.Intents, k.intents...)
 	}
+}
+
+// isDisturbed reports whether a fault may have made the program write a record again.
+func (c *topicChecker) isDisturbed(s *Send) bool {
+	return !c.FirstFault.IsZero() || c.slowRetries.has(s)
 }
 
 // judge counts the visible copies of an intent, and compares that with what its client was informed last.
@@ -117,6 +131,7 @@ func (c *topicChecker) judge(x Intent, stored []*Send, k *class) {
 		f.Guess = !last.Identified && !slices.ContainsFunc(stored, (*Send).needsRepeat)
 	case len(stored) == 0:
 		f.Kind, f.Guess, doubt = c.notStored(x, k)
+		f.KeyAgain = f.Kind == Missing && c.keyAgain(last, last.First().Arrived.Add(-time.Nanosecond)) // virtual time may stand still
 	case !last.knows() && stored[0].Txn != nil:
 		f.Kind = CommitUnconfirmed
 	case !last.knows():

@@ -11,6 +11,7 @@ type Truth struct {
 	Records  map[facts.Topic]int  // the expected number
 	Complete map[facts.Topic]bool // the topic has the same records as in a run without faults
 	Ordered  bool
+	Sharing  Sharing
 }
 
 // checkTruth compares each topic with what the user knows. That decides doubts, and overrules guesses.

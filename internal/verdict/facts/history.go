@@ -5,6 +5,7 @@ package facts
 
 import (
 	"cmp"
+	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -26,6 +27,8 @@ type History struct {
 	NewProducers   map[int64]bool
 	MetadataErrors []MetadataError // the oldest first
 	ManualAborts   []ManualAbort   // the oldest first
+	// FirstFaults has the first time of each source of faults.
+	FirstFaults map[FaultSource]time.Time
 
 	Began      time.Time
 	Resumed    bool      // the broker began with records from before its start
@@ -38,6 +41,12 @@ type History struct {
 	Settled time.Time
 	// Asked is when the verdict was asked for. Records that arrived later are not pending. Zero for none.
 	Asked time.Time
+}
+
+// A FaultSource is a fault rule at one kind of request. The zero value stands for all other faults, such as a leader that has moved.
+type FaultSource struct {
+	Rule      string
+	AtProduce bool // the deliveries show what has become of these requests
 }
 
 // A ManualAbort is a user's successful request to abort the open transaction of a transactional id.
@@ -98,6 +107,9 @@ type Exchange struct {
 	WeakAcks   bool   // a Produce without acks=all; only for advice
 	Rule       string // the fault rules that fired on it, or that held up its connection
 }
+
+// NamesRule reports whether a rule is among those of a text such as Exchange.Rule.
+func NamesRule(rules, rule string) bool { return strings.Contains("; "+rules+"; ", "; "+rule+"; ") }
 
 // Compare orders two exchanges by their arrival.
 func (e *Exchange) Compare(o *Exchange) int {

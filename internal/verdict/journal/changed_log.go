@@ -45,7 +45,7 @@ func (j *Journal) wasThinned(topic string) bool {
 
 // BeforeTruncation waits for the last requests of the old leader, and reads the records that may be lost.
 func (j *Journal) BeforeTruncation(topic string) {
-	j.withLock(func() { j.state.history.fault(time.Now()) })
+	j.withLock(func() { j.state.history.fault(time.Now(), facts.FaultSource{}) })
 	j.AwaitInFlight(context.Background())
 	j.readBeforeRemoval(topic)
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/verdict"
+	"github.com/fencepostmq/fencepost/internal/verdict/facts"
 )
 
 // cluster counts the crashes and moved leaders since the last Reset.
@@ -28,7 +29,7 @@ func (j *Journal) LeadersMoved(n int, stuck []string) {
 	defer j.mu.Unlock()
 	c := &j.state.cluster
 	if c.LeadersMoved += n; n > 0 {
-		j.state.history.fault(time.Now())
+		j.state.history.fault(time.Now(), facts.FaultSource{})
 	}
 	c.stuck = append(c.stuck, stuck...)
 	slices.Sort(c.stuck)

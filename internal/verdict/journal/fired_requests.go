@@ -3,7 +3,9 @@ package journal
 import (
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/verdict/facts"
 	"github.com/fencepostmq/fencepost/internal/wire"
+	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // recordRequest records a request of another API than Produce if a fault rule fired on it.
@@ -34,7 +36,11 @@ func (j *Journal) firedLocked(r *request, reply *wire.Reply) {
 	if r.state != j.state {
 		return
 	}
-	if j.state.history.fault(r.at); reply.Action == wire.Disconnect {
+	_, isProduce := r.req.Body.(*kmsg.ProduceRequest)
+	for _, f := range reply.Fired {
+		j.state.history.fault(r.at, facts.FaultSource{Rule: f.Rule, AtProduce: isProduce})
+	}
+	if reply.Action == wire.Disconnect {
 		j.state.history.reset(r.req.Conn.ID, firedRules(reply.Fired))
 	}
 }

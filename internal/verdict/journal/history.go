@@ -27,6 +27,9 @@ const (
 	// maxCrashes and maxResets are the numbers of crashes and of reset connections that are kept.
 	maxCrashes = 1000
 	maxResets  = 100_000
+
+	// maxFaultSources is the number of fault rules that are told apart. Further ones count as faults without a rule.
+	maxFaultSources = 10_000
 )
 
 // A history records facts. Until something goes wrong, a batch that is stored and acknowledged is not hashed: it becomes part of a
@@ -44,14 +47,22 @@ type history struct {
 }
 
 // fault records that a rule fired, a broker crashed or a leader moved.
-func (h *history) fault(at time.Time) {
+func (h *history) fault(at time.Time, source facts.FaultSource) {
+	first, isKnown := h.FirstFaults[source]
+	if !isKnown && len(h.FirstFaults) >= maxFaultSources {
+		source = facts.FaultSource{}
+		first, isKnown = h.FirstFaults[source]
+	}
+	if !isKnown || at.Before(first) {
+		h.FirstFaults[source] = at
+	}
 	if h.disturbed = true; h.FirstFault.IsZero() || at.Before(h.FirstFault) {
 		h.FirstFault = at
 	}
 }
 
 func (h *history) crashed(at time.Time, cause string) {
-	h.fault(at)
+	h.fault(at, facts.FaultSource{Rule: cause})
 	h.Crashes = append(h.Crashes[max(0, len(h.Crashes)+1-maxCrashes):], facts.Crash{At: at, Cause: cause})
 }
 
@@ -182,5 +193,6 @@ func (h *history) snapshot() facts.History {
 	c.Deliveries, c.TxnRequests, c.EqualToEarlier = slices.Clip(c.Deliveries), slices.Clip(c.TxnRequests), slices.Clip(c.EqualToEarlier)
 	c.GroupEvents, c.Reset, c.Ambiguous = slices.Clip(c.GroupEvents), maps.Clone(c.Reset), maps.Clone(c.Ambiguous)
 	c.NewProducers, c.ManualAborts = maps.Clone(c.NewProducers), slices.Clip(c.ManualAborts)
+	c.FirstFaults = maps.Clone(c.FirstFaults)
 	return c
 }

@@ -86,11 +86,12 @@ func (j *Journal) arrive(req *wire.Request, a arrival) *request {
 	}
 	for i := range req.Batches {
 		b := &req.Batches[i]
-		b.Attempt, b.WasAcknowledged = 1, false
+		b.Attempt, b.WasAcknowledged, b.WasStored = 1, false, false
 		if p := j.partitionLocked(b.Topic, b.Partition); p != nil && b.Err == nil {
 			r.partition, r.sent = p, j.state.attempt(p, b, req.Client)
 			b.Attempt = int(r.sent.attempts)
 			b.WasAcknowledged = b.Header.ProducerID < 0 && r.sent.wasAcknowledged(req.Conn)
+			b.WasStored = b.Header.ProducerID >= 0 && r.sent.stored
 		}
 	}
 	return r

@@ -1,4 +1,5 @@
 // The page shows the verdict, the fault rules, the batches, the brokers, the groups and the topics. It uses only the HTTP API, see openapi.yaml.
+import { firstTopic } from "./batch_list.js";
 import { refreshBrokers, startBrokers } from "./brokers.js";
 import { refreshCommand } from "./command.js";
 import { isLive, setFailure, startConnection } from "./connection.js";
@@ -31,7 +32,7 @@ async function refresh() {
   refreshing = true;
   const began = performance.now();
   try {
-    await Promise.all([refreshOverview().then(refreshTopics), refreshRules(), refreshBrokers(), refreshCommand()]); // the first batch chooses the topic
+    await Promise.all([refreshOverview().then(() => refreshTopics(firstTopic)), refreshRules(), refreshBrokers(), refreshCommand()]); // the first batch chooses the topic
     setFailure("");
     await Promise.all([refreshRecords(), refreshPartition().catch(() => {})]); // its topic may just have been deleted
   } catch (e) {

@@ -6,6 +6,7 @@ info:
   description: |
     Verdict, events and fault rules of a running broker. By default the server listens on a loopback address, and
     asks for no credentials. On another address, a broker with --sasl wants a Kafka user's name and password as Basic authentication.
+    With ACLs, that user must be a superuser, or the status is 403.
 
     Every error is JSON. These are possible for all paths: 400 for an unknown parameter, 403 for a
     request from a page of another site or to a foreign host name, 404 for an unknown path, and 405 for
@@ -53,7 +54,8 @@ paths:
           in: query
           description: |
             With final=true, judge one test of a suite. A rule of the flags need not fire, nor a rule with scope=class that saw no request
-            of its kind. A test without records may pass with a warning; see `fencepost docs in-tests`.
+            of its kind. Unless the test or its class has a rule, only the damage from the rules of the flags counts.
+            A test without records may pass with a warning; see `fencepost docs in-tests`.
           schema: {type: boolean, default: false}
         - name: expect
           in: query
@@ -279,14 +281,14 @@ paths:
                 misspelled:
                   value:
                     error: unknown action "disconect"
-                    want: drop, disconnect, error CODE, outage DURATION, lag DURATION, hide, crash, move, kill, pause DURATION, throttle DURATION, delay DURATION, hold or observe
+                    want: drop, disconnect, error CODE, nack, outage DURATION, lag DURATION, hide, crash, move, kill, pause DURATION, throttle DURATION, delay DURATION, hold or observe
                     suggestion: disconnect
                     syntax:
                       rule: disconect after produce
                       word: disconect
                       offset: 0
                       problem: unknown action "disconect"
-                      want: drop, disconnect, error CODE, outage DURATION, lag DURATION, hide, crash, move, kill, pause DURATION, throttle DURATION, delay DURATION, hold or observe
+                      want: drop, disconnect, error CODE, nack, outage DURATION, lag DURATION, hide, crash, move, kill, pause DURATION, throttle DURATION, delay DURATION, hold or observe
                       suggestion: disconnect
         "409":
           description: Another rule has this name, or there are too many rules.
@@ -706,8 +708,8 @@ paths:
         - name: scope
           in: query
           description: |
-            Whether the scenario was declared for one `test`, for a `class` or module, or for a `suite` with one verdict at its end. With each, a scenario without fault rules
-            gets those of the flags, until POST /faults adds a rule. It has no effect under a sweep.
+            Whether the scenario was declared for one `test`, for a `class` or module, or for a `suite` with one verdict at its end. With each, a scenario also
+            gets the rules of the flags, except those that could hit the same request as one of its own. It has no effect under a sweep.
           schema: {type: string, enum: [test, class, suite]}
       requestBody:
         description: The Content-Type does not matter.
@@ -1181,6 +1183,14 @@ components:
           description: What happened to the brokers. Missing if none crashed and no leader moved.
           required: [crashes, leaders_moved]
           properties: {crashes: {type: integer}, leaders_moved: {type: integer, description: "Partitions that another broker took over, counted each time."}}
+        suite:
+          type: object
+          description: What the shared rules have tested. Missing unless this is the verdict of a suite.
+          required: [hits, retries, untested]
+          properties:
+            hits: {type: integer, description: Batches that a shared rule has hit.}
+            retries: {type: integer, description: Those of them that their clients have sent again.}
+            untested: {type: integer, description: Stored records whose test has ended before a retry.}
         limits: {$ref: "#/components/schemas/Limits"}
     State:
       type: string
@@ -1188,7 +1198,7 @@ components:
         not_exactly_once if a finding proves damage, pending if a client may still send a record again, undecided if there is a
         probable duplicate or a doubt that is not excused, otherwise exactly_once.
         The state of a report is the worst state of its topics. Only if at-least-once is expected,
-        the state is at_least_once if there are findings and no record is lost.
+        the state is at_least_once if there are findings or equal records, and no record is lost.
       enum: [exactly_once, at_least_once, undecided, pending, not_exactly_once]
     TopicVerdict:
       type: object

@@ -1,5 +1,4 @@
 // The list of all topics, and the choice of the topic and the partition whose records are shown.
-import { firstTopic } from "./batch_list.js";
 import { $, button, el, number, onAction, patch, plural, request } from "./dom.js";
 
 /** @typedef {{topic: string, partitions: number, records: number}} Topic */
@@ -64,8 +63,11 @@ function choose(topic, p) {
   changed();
 }
 
-// refreshTopics loads the topics. Until the user chooses, the topic of the first batch is shown, or else one with records.
-export async function refreshTopics() {
+/**
+ * refreshTopics loads the topics. Until the user chooses, the topic of the first batch is shown, or else one with records.
+ * @param {() => string | undefined} firstTopic
+ */
+export async function refreshTopics(firstTopic) {
   /** @type {Topic[]} */
   const all = await request("GET", "/topics") || [];
   topics = all.toSorted((a, b) => Number(isInternal(a)) - Number(isInternal(b)) || a.topic.localeCompare(b.topic, "en"));

@@ -3,8 +3,10 @@ package suite
 
 import (
 	"context"
+	"flag"
 	"fmt"
 	"os"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -39,7 +41,35 @@ func TestMain(m *testing.M) {
 	if os.Getenv("STRICT") != "" {
 		options = append(options, kafkatest.Strict())
 	}
-	fmt.Println("RunSuite has returned", kafkatest.RunSuite(m, options...))
+	var code int
+	switch os.Getenv("WRAPPER") {
+	case "struct":
+		code = kafkatest.RunSuite(struct{ runner }{m}, options...)
+	case "func":
+		os.Exit(kafkatest.RunSuite(runFunc(m.Run), options...))
+	case "only":
+		code = kafkatest.RunSuite(onlySome{m}, options...)
+	default:
+		code = kafkatest.RunSuite(m, options...)
+	}
+	fmt.Println("RunSuite has returned", code)
+}
+
+type (
+	runner  interface{ Run() int }
+	runFunc func() int
+)
+
+func (f runFunc) Run() int { return f() }
+
+// onlySome plays a whole package that has only the tests of the variable ONLY.
+type onlySome struct{ *testing.M }
+
+func (m onlySome) Run() int {
+	flag.Parse()
+	flag.Set("test.run", os.Getenv("ONLY"))
+	defer flag.Set("test.run", "")
+	return m.M.Run()
 }
 
 // start starts a broker without a testing.T, as kfake does.
@@ -89,20 +119,27 @@ func TestRightWithoutRecords(t *testing.T) {
 	start().Close()
 }
 
+func sendEqualRecords(t *testing.T, backoff time.Duration) {
+	synctest.Test(t, func(t *testing.T) {
+		b := kafkatest.RunT(t, orders, kafkatest.InMemory())
+		client := newClient(b, kgo.RetryBackoffFn(func(int) time.Duration { return backoff }))
+		defer client.Close()
+		for range 2 {
+			client.ProduceSync(t.Context(), kgo.KeyStringRecord("o-1", "order"))
+		}
+		wantRecords(t, b, 2)
+		if backoff < time.Second && os.Getenv("STRICT") == "" {
+			b.CheckExactlyOnce(t) // it has seen no fault either
+		}
+	})
+}
+
 func TestRightEqualRecords(t *testing.T) {
 	t.Parallel()
-	for _, backoff := range []time.Duration{time.Millisecond, 5 * time.Second} {
-		synctest.Test(t, func(t *testing.T) {
-			b := kafkatest.RunT(t, orders, kafkatest.InMemory())
-			client := newClient(b, kgo.RetryBackoffFn(func(int) time.Duration { return backoff }))
-			defer client.Close()
-			for range 2 {
-				client.ProduceSync(t.Context(), kgo.KeyStringRecord("o-1", "order"))
-			}
-			wantRecords(t, b, 2)
-		})
-	}
+	sendEqualRecords(t, time.Millisecond)
 }
+
+func TestWrongSlowRetry(t *testing.T) { sendEqualRecords(t, 5*time.Second) }
 
 func TestRightRejectedRecord(t *testing.T) {
 	t.Parallel()
@@ -203,6 +240,35 @@ func TestWrongWithT(t *testing.T) {
 	send(kafkatest.RunT(t, orders), plain)
 }
 
+func TestWrongSubtest(t *testing.T) {
+	t.Run("wrong", func(t *testing.T) { send(kafkatest.RunT(t, orders), plain) })
+	t.Run("right", func(t *testing.T) { send(kafkatest.RunT(t, orders)) })
+}
+
+func TestWrongBesideOwnRule(t *testing.T) {
+	c := kfake.MustCluster(kfake.SeedTopics(1, "orders"), kfake.With(kafkatest.Fault("disconnect before fetch")))
+	defer c.Close()
+	c.Fault(kfake.Fault{Group: "billing"}, kfake.Fault{Keys: []kmsg.Key{kmsg.ListOffsets}})
+	send(c.Broker, plain)
+}
+
+func TestWrongThenExit(t *testing.T) {
+	if os.Getenv("EXIT") == "" {
+		return
+	}
+	b := start()
+	send(b, plain)
+	b.Close()
+	b = start()
+	var once sync.Once
+	b.Intercept(func(_ context.Context, call *kafkatest.Call) (kmsg.Response, error) {
+		once.Do(func() { panic("a mistake") })
+		return call.Next()
+	}, kmsg.Produce)
+	send(b)
+	os.Exit(7)
+}
+
 func TestWrongWithoutT(t *testing.T) {
 	t.Parallel()
 	b := start()
@@ -242,6 +308,7 @@ func TestWrongNeverClosedInBubble(t *testing.T) {
 }
 
 func TestWrongOnSharedBroker(t *testing.T) {
+	kafkatest.LeaveSuite(t) // has no effect
 	if shared != nil {
 		send(shared, plain)
 	}

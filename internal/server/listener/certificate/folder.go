@@ -11,8 +11,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-
-	"github.com/fencepostmq/fencepost/internal/ondisk"
 )
 
 // This file keeps an authority in the folder of --data, so that its clients still trust the broker after a restart.
@@ -28,9 +26,9 @@ func Files(folder string) (keyFile, caFile string) {
 func OpenAuthority(folder string) (a *Authority, err error) {
 	keyFile, caFile := Files(folder)
 	switch {
-	case ondisk.Exists(keyFile):
+	case isTaken(keyFile):
 		a, err = readAuthority(keyFile)
-	case ondisk.Exists(caFile):
+	case isTaken(caFile):
 		return nil, fmt.Errorf("%s is missing: restore it, or move %s away to get a new CA", keyFile, caFile)
 	default:
 		a, err = createAuthority(keyFile)
@@ -38,7 +36,7 @@ func OpenAuthority(folder string) (a *Authority, err error) {
 	if err != nil {
 		return nil, err
 	}
-	if !ondisk.Exists(caFile) {
+	if !isTaken(caFile) {
 		return a, writeAtomically(caFile, a.PEM())
 	}
 	content, err := ReadPEM(caFile)
@@ -106,4 +104,10 @@ func writeAtomically(path string, content []byte) error {
 		return errors.Join(err, os.Remove(f.Name()))
 	}
 	return nil
+}
+
+// isTaken also counts a link without a target, and a file that cannot be examined.
+func isTaken(path string) bool {
+	_, err := os.Lstat(path)
+	return !errors.Is(err, fs.ErrNotExist)
 }

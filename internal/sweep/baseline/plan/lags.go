@@ -30,9 +30,10 @@ type event struct {
 // A lagSearch finds the lags of an application.
 type lagSearch struct {
 	*baseline.Application
-	base    *baseline.Baseline
-	events  map[int][]event // by request
-	nearest []trial.Lag     // one for each relay, and one for each consumer
+	base     *baseline.Baseline
+	events   map[int][]event // by request
+	together []string        // the topics with related events whose different keys have one partition
+	nearest  []trial.Lag     // one for each relay, and up to two for each consumer: of a topic, and of a partition
 }
 
 // FindLags sets Profile.Lags and Profile.UntriedLags.
@@ -46,6 +47,11 @@ func FindLags(b *baseline.Baseline) {
 		}
 	}
 	b.Profile.Lags = s.nearest
+	for _, topic := range s.together {
+		if !slices.ContainsFunc(s.nearest, func(l trial.Lag) bool { return l.OfPartition && l.Topic == topic }) {
+			s.leaveOut("related events in " + phrase.PlaceName(topic) + " have different keys, which lead to the same partition; add requests with other ids")
+		}
+	}
 }
 
 func (s *lagSearch) addRequests(first, second int) {
@@ -69,11 +75,11 @@ func (s *lagSearch) addEvents(earlier, later event) {
 	case earlier.topic != later.topic:
 		for _, reader := range earlier.readers {
 			if slices.Contains(later.readers, reader) {
-				s.keepNearest(earlier, later, reader)
+				s.keepNearest(s.lagOf(earlier, later, reader))
 			}
 		}
 	case !hasSameKey && s.hasSeveralPartitions(earlier.topic):
-		s.leaveOut("related events in " + phrase.PlaceName(earlier.topic) + " have different keys or none, and it has several partitions, so they can already overtake each other")
+		s.addPartitions(earlier, later)
 	case !hasSameKey:
 		s.leaveOut("related events in " + phrase.PlaceName(earlier.topic) + " have different keys or none, so they keep their order only while it has one partition")
 	case !earlier.isRelayed || earlier.sender != later.sender:
@@ -81,8 +87,36 @@ func (s *lagSearch) addEvents(earlier, later event) {
 	case len(earlier.readers) == 0:
 		s.leaveOut("no process of the sweep reads " + phrase.PlaceName(earlier.topic))
 	default:
-		s.keepNearest(earlier, later, earlier.sender)
+		s.keepNearest(s.lagOf(earlier, later, earlier.sender))
 	}
+}
+
+// addPartitions adds the lags of two events in one topic that do not have the same key.
+func (s *lagSearch) addPartitions(earlier, later event) {
+	if len(earlier.readers) == 0 {
+		s.leaveOut("no process of the sweep reads " + phrase.PlaceName(earlier.topic))
+		return
+	}
+	if len(earlier.records) == 0 || len(later.records) == 0 {
+		return
+	}
+	isByChance := !s.hasFixedKey(earlier) || !s.hasFixedKey(later)
+	if !isByChance && earlier.records[0].Partition == later.records[0].Partition {
+		s.together = text.AppendNew(s.together, earlier.topic)
+		return
+	}
+	for _, reader := range earlier.readers {
+		if slices.Contains(later.readers, reader) {
+			lag := s.lagOf(earlier, later, reader)
+			lag.OfPartition, lag.IsByChance = true, isByChance
+			s.keepNearest(lag)
+		}
+	}
+}
+
+// hasFixedKey reports whether an event has the same key in another run.
+func (s *lagSearch) hasFixedKey(e event) bool {
+	return sharesKey(e, event{records: s.base.First.Outputs[e.topic]})
 }
 
 // hasSeveralPartitions reports whether a process has written or read a partition of a topic other than the first.
@@ -100,13 +134,18 @@ func (s *lagSearch) leaveOut(why string) {
 	profile.UntriedLags = text.AppendNew(profile.UntriedLags, trial.Untried{What: trial.LagTried, Why: why})
 }
 
-// keepNearest keeps the pair with the fewest requests between the two, because those are sent during the lag, too.
-func (s *lagSearch) keepNearest(earlier, later event, instance int) {
-	lag := trial.Lag{
+func (s *lagSearch) lagOf(earlier, later event, instance int) trial.Lag {
+	return trial.Lag{
 		First: earlier.request, Second: later.request, Topic: earlier.topic, SecondTopic: later.topic,
 		Label: s.Requests[earlier.request].String(), Instance: instance,
 	}
-	i := slices.IndexFunc(s.nearest, func(old trial.Lag) bool { return old.Instance == instance && old.IsAtRelay() == lag.IsAtRelay() })
+}
+
+// keepNearest keeps the pair with the fewest requests between the two, because those are sent during the lag, too.
+func (s *lagSearch) keepNearest(lag trial.Lag) {
+	i := slices.IndexFunc(s.nearest, func(old trial.Lag) bool {
+		return old.Instance == lag.Instance && old.IsAtRelay() == lag.IsAtRelay() && old.OfPartition == lag.OfPartition
+	})
 	if i < 0 {
 		s.nearest = append(s.nearest, lag)
 		return

@@ -31,7 +31,9 @@ func (m *Shortfall) MissingWork() []compare.Difference {
 	b := m.Base
 	all := b.Reference.CompareFields(m.Outputs)
 	for _, f := range b.Reference.Compare(m.Outputs) {
-		all = append(all, f.Differences()...)
+		if f.Kind != compare.WrongValue || !b.Reference.HasOnlyShifted(f.Sink, m.Outputs) { // a bad record takes an offset
+			all = append(all, f.Differences()...)
+		}
 	}
 	if b.Stepwise != nil { // only the snapshots tell a row that was not deleted from the output of a bad record
 		all = append(all, staleAfter(b, m.Progress, len(m.Fed))...)

@@ -11,7 +11,7 @@ type Clause struct {
 
 // OfferIgnore returns a clause such as: if that may differ, use --ignore ledger.
 func OfferIgnore(condition, name string) Clause {
-	return Clause{Text: condition + ", use " + IgnoreFlag(name), Ignores: ignorePattern(name)}
+	return Clause{Text: condition + ", use " + IgnoreFlag(name), Ignores: IgnorePattern(name)}
 }
 
 // Clauses are an explanation. None of them is empty.

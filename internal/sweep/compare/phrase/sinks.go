@@ -68,9 +68,10 @@ func MissingIn(sink string) string {
 const MaxListed = 5
 
 // IgnoreFlag returns the flag, as a shell needs it, whose pattern matches only one name.
-func IgnoreFlag(name string) string { return "--ignore " + text.ShellWord(ignorePattern(name)) }
+func IgnoreFlag(name string) string { return "--ignore " + text.ShellWord(IgnorePattern(name)) }
 
-func ignorePattern(name string) string {
+// IgnorePattern returns the value of --ignore that matches only one name.
+func IgnorePattern(name string) string {
 	return strings.NewReplacer(`\`, `\\`, "*", `\*`, "?", `\?`, "[", `\[`).Replace(name)
 }
 

@@ -20,6 +20,7 @@ type Statement struct {
 	Inserts     []string            `json:",omitempty"`
 	Deletes     []string            `json:",omitempty"`
 	Sets        map[string][]string `json:",omitempty"` // the columns, by table
+	Replaces    []string            `json:",omitempty"` // the columns of Sets whose new value does not come from the old one
 	Empties     []string            `json:",omitempty"` // with DROP TABLE or TRUNCATE
 	DropsSchema bool                `json:",omitempty"`
 
@@ -51,6 +52,18 @@ func (s Statement) writesTo(table string) bool {
 
 // SetsIn returns the columns of a table that the statement sets.
 func (s Statement) SetsIn(table string) []string { return s.Sets[Key(table)] }
+
+// ReplacesIn reports whether the statement overwrites a column of a table, whatever value that has.
+func (s Statement) ReplacesIn(table, column string) bool {
+	if s.Verb == "replace" {
+		return has(s.Inserts, table)
+	}
+	column = strings.ToLower(column)
+	return slices.Contains(s.SetsIn(table), column) && slices.Contains(s.Replaces, column)
+}
+
+// OnlyReads reports whether the statement reads a table without writing it, as a SELECT does.
+func (s Statement) OnlyReads(table string) bool { return has(s.Reads, table) }
 
 // DeletesFrom reports whether the statement has a DELETE for a table.
 func (s Statement) DeletesFrom(table string) bool { return has(s.Deletes, table) }

@@ -11,9 +11,25 @@ func (r *reader) assignments(all nodes, targets []*reference) {
 			}
 		} else {
 			r.assign(first, targets)
+			if first.isName() && !usesStored(item[1:], first.name(), targets) {
+				r.replaces = append(r.replaces, first.name())
+			}
 		}
 	}
 	r.subqueries(all)
+}
+
+// usesStored reports whether an expression has the value that a column has so far. excluded.n and VALUES(n) are the value to insert.
+func usesStored(all nodes, column string, targets []*reference) bool {
+	for i, n := range all {
+		if n.isName() && n.name() == column && (len(n.parts) == 1 || named(targets, n.parts[len(n.parts)-2]) != nil) {
+			return true
+		}
+		if !all.get(i-1).is("values") && usesStored(n.inner, column, targets) {
+			return true
+		}
+	}
+	return false
 }
 
 // assign adds a column to its table. Only the server knows which table of a join has a column without a qualifier, so each gets it.

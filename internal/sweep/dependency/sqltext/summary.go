@@ -58,7 +58,7 @@ func (r *reader) summary() access.Statement {
 		}
 	}
 	out := access.Statement{
-		Reads: distinct(reads), Inserts: distinct(inserts), Deletes: distinct(deletes),
+		Reads: distinct(reads), Inserts: distinct(inserts), Deletes: distinct(deletes), Replaces: distinct(r.replaces),
 		Tests: distinct(r.tests), Ranges: distinct(r.ranges), IsOpaque: r.isOpaque,
 	}
 	if len(sets) > 0 {

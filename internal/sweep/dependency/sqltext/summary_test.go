@@ -74,6 +74,28 @@ func TestStatements(t *testing.T) {
 	}
 }
 
+func TestReplacedColumn(t *testing.T) {
+	for _, c := range []struct {
+		dialect, sql string
+		want         bool
+	}{
+		{"postgres", "UPDATE t SET n = $1, m = m + 1 WHERE n < 9", true},
+		{"postgres", "UPDATE t SET m = $1, n = n + 1", false},
+		{"postgres", "UPDATE t x SET n = coalesce(x.n, 0) + 1", false},
+		{"postgres", "UPDATE u SET n = 1", false},
+		{"postgres", "INSERT INTO t VALUES (1, $1) ON CONFLICT (id) DO UPDATE SET n = excluded.n", true},
+		{"postgres", "INSERT INTO t VALUES (1, $1) ON CONFLICT (id) DO UPDATE SET n = t.n + excluded.n", false},
+		{"postgres", "INSERT INTO t AS x VALUES (1, $1) ON CONFLICT (id) DO UPDATE SET n = x.n + 1", false},
+		{"mysql", "INSERT INTO t VALUES (1, ?) ON DUPLICATE KEY UPDATE `n` = VALUES(`n`)", true},
+		{"mysql", "INSERT INTO t VALUES (1, ?) ON DUPLICATE KEY UPDATE n = n + VALUES(n)", false},
+		{"mysql", "REPLACE INTO t VALUES (1, ?)", true},
+	} {
+		if got := dialects[c.dialect].Read(c.sql).SQL.First().ReplacesIn("t", "n"); got != c.want {
+			t.Errorf("%s: got %t", c.sql, got)
+		}
+	}
+}
+
 func TestLimits(t *testing.T) {
 	for name, sql := range map[string]string{
 		"tokens":      "INSERT INTO t VALUES (1)" + strings.Repeat(", (1)", 25_000) + " ON CONFLICT (a) DO UPDATE SET b = 1",

@@ -19,6 +19,7 @@ type reader struct {
 	tables        []*reference
 	ctes          map[string]bool
 	tests, ranges []string
+	replaces      []string
 	callsFunction bool // in FROM
 	lacksTarget   bool // the join of a DELETE lacks a table that it deletes from
 	isOpaque      bool
@@ -137,6 +138,9 @@ func (r *reader) targets(all []clause) (targets []*reference, rest []clause) {
 		return nil, nil
 	}
 	t := &reference{node: head[0], inserts: true}
+	if head.get(1).is("as") && head.get(2).isName() {
+		t.alias = head[2].name()
+	}
 	r.tables = append(r.tables, t)
 	if with := head.index("with"); with < len(head) { // INSERT INTO t WITH c AS (...) SELECT
 		r.subqueries(r.with(head[with+1:]))

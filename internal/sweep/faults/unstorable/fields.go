@@ -88,8 +88,9 @@ type value struct {
 }
 
 // copy returns the model with new UUIDs, and with what replace returns for each value.
-func (all fields) copy(model []byte, replace func(value) any) (c Copy) {
+func (all fields) copy(model []byte, fits Schema, replace func(value) any) (c Copy) {
 	c.KeptIDs = map[string]string{}
+	accepted := map[string]bool{} // by path, because an array may be long
 	record := replaceLeaves(decode(model), "", func(path string, old any) (next any) {
 		v := value{old, all[path].roleOf(path[strings.LastIndex(path, ".")+1:], old), all[path]}
 		switch v.role {
@@ -99,6 +100,12 @@ func (all fields) copy(model []byte, replace func(value) any) (c Copy) {
 			next = "fe000077" + fmt.Sprint(old)[8:24] + "fe0000fe0077" // the middle has its version
 		default:
 			next = replace(v)
+		}
+		if _, isKnown := accepted[path]; next != old && !isKnown {
+			accepted[path] = fits(withValue(model, path, next))
+		}
+		if !accepted[path] {
+			next = old
 		}
 		if next != old {
 			c.Changes = text.AppendNew(c.Changes, strings.TrimPrefix(path, ".")+"="+describe(next))
@@ -111,6 +118,16 @@ func (all fields) copy(model []byte, replace func(value) any) (c Copy) {
 	})
 	c.Value = encode(record)
 	return c
+}
+
+// withValue returns a record with another value at one path.
+func withValue(record []byte, path string, value any) []byte {
+	return encode(replaceLeaves(decode(record), "", func(at string, old any) any {
+		if at == path {
+			return value
+		}
+		return old
+	}))
 }
 
 // replaceLeaves replaces each text and number in place. The items of an array share their path.

@@ -15,10 +15,10 @@ const (
 )
 
 // WithHugeNumbers returns a copy with huge numbers. Its texts have a zero byte, so that an id among them is new.
-func WithHugeNumbers(model []byte, samples [][]byte, rejectsZero bool) Copy {
+func WithHugeNumbers(model []byte, samples [][]byte, rejectsZero bool, fits Schema) Copy {
 	fields := fieldsOf(samples)
 	copyWith := func(integer string) Copy {
-		return fields.copy(model, func(v value) any {
+		return fields.copy(model, fits, func(v value) any {
 			switch v.role {
 			case number:
 				return json.Number(v.field.hugeNumber(integer))

@@ -26,12 +26,15 @@ type Copy struct {
 	KeptIDs    map[string]string // the model's numbers and names that vary in the input, such as an account, each with its field
 }
 
+// A Schema reports whether a record can be sent. A value that it rejects stays as in the model, such as the symbol of an Avro enum.
+type Schema func(record []byte) bool
+
 // WithBadTexts returns a copy whose texts have a zero byte, or are long if the database stores that byte. samples are records of the model's topic.
 //
 // The numbers stay, because they mean something to a program. For example, a huge number of seats makes it build a row for each.
-func WithBadTexts(model []byte, samples [][]byte, rejectsZero bool) Copy {
+func WithBadTexts(model []byte, samples [][]byte, rejectsZero bool, fits Schema) Copy {
 	fields, texts := fieldsOf(samples), 0
-	plain := fields.copy(model, func(v value) any {
+	plain := fields.copy(model, fits, func(v value) any {
 		if v.role == freeText {
 			texts++
 		}
@@ -42,7 +45,7 @@ func WithBadTexts(model []byte, samples [][]byte, rejectsZero bool) Copy {
 		length := min(max(room/max(texts, 1), leastLongText), longText)
 		bad = strings.Repeat("zq", length/2)
 	}
-	return fields.copy(model, func(v value) any {
+	return fields.copy(model, fits, func(v value) any {
 		growth := len(encode(bad)) - len(encode(v.old))
 		if v.role != freeText || growth > max(room, 0) {
 			return v.old

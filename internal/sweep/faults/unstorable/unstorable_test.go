@@ -56,6 +56,14 @@ func TestWithBadTexts(t *testing.T) {
 	}
 }
 
+func TestCopyFitsSchema(t *testing.T) {
+	samples := [][]byte{[]byte(`{"id":"o-1","size":"s1"}`), []byte(`{"id":"o-2","size":"s2"}`)}
+	sizeIsEnum := func(record []byte) bool { return strings.Contains(string(record), `"size":"s`) }
+	if got := WithBadTexts(samples[0], samples, true, sizeIsEnum); string(got.Value) != `{"id":"zq\u0000zq","size":"s1"}` || len(got.Changes) != 1 {
+		t.Errorf("got %s with the changes %q", got.Value, got.Changes)
+	}
+}
+
 func TestKeptIDs(t *testing.T) {
 	var records []string
 	for n := range 4 {
@@ -83,10 +91,10 @@ func TestCopyFitsBlob(t *testing.T) {
 	}
 }
 
-func copyFirst(makeCopy func([]byte, [][]byte, bool) Copy, records []string, rejectsZero bool) Copy {
+func copyFirst(makeCopy func([]byte, [][]byte, bool, Schema) Copy, records []string, rejectsZero bool) Copy {
 	var samples [][]byte
 	for _, record := range records {
 		samples = append(samples, []byte(record))
 	}
-	return makeCopy(samples[0], samples, rejectsZero)
+	return makeCopy(samples[0], samples, rejectsZero, func([]byte) bool { return true })
 }

@@ -1,4 +1,4 @@
-// Package confine decides which servers a program may reach, keeps it from changing the user's SQLite files, and explains each refusal.
+// Package confine decides which servers a program may reach and which files it may change, and explains each refusal.
 // An address is refused unless it is known to be safe. What probably listens there changes only the explanation, and whether the sweep goes on.
 package confine
 
@@ -16,14 +16,15 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/sweep/guard/realdata"
 	"github.com/fencepostmq/fencepost/internal/sweep/program/process"
+	"github.com/fencepostmq/fencepost/internal/sweep/program/workdir"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
 // A Policy is shared by the runs of one sweep. It is safe for concurrent use, and a nil one has refused nothing.
 type Policy struct {
 	MayConnect     []string // HOST:PORT, or the path of a unix socket
-	Files          []string // that no process of a run may change
-	HasFixedBroker bool     // the sweep has --listen
+	Project        *workdir.Project
+	HasFixedBroker bool // the sweep has --listen
 	RealData       *realdata.Index
 	Notice         func(string)
 
@@ -35,10 +36,11 @@ type Policy struct {
 
 // A Run is the part of a policy that differs between runs.
 type Run struct {
-	Tag           string          // see process.Command
-	Dir           string          // {dir}, or ""
+	Tag           string // see process.Command
+	Dir           string // {dir}, or ""
+	Files         *workdir.Files
 	Addresses     func() []string // of its brokers, proxies and {port}s; any goroutine calls it
-	HasCommands   bool            // --setup, --effects or --teardown
+	HasCommands   bool            // --setup, --effects, --teardown or --disturb
 	WithoutFaults bool
 
 	// Open sets the gates. The commands have their own, because they also reach the server of a dependency without copies.
@@ -51,9 +53,9 @@ type Run struct {
 func (p *Policy) Open(run *Run) (err error) {
 	p.mu.Lock() // the goroutines of the first gate read the second
 	defer p.mu.Unlock()
-	run.Program, err = process.OpenGate(run.Tag, p.Files, func(_ *process.Gate, to process.Destination) bool { return p.allows(run, to, false) })
+	run.Program, err = process.OpenGate(run.Tag, func(_ *process.Gate, to process.Destination) bool { return p.allows(run, to, false) })
 	if err == nil && run.HasCommands {
-		run.Commands, err = process.OpenGate(run.Tag, p.Files, func(_ *process.Gate, to process.Destination) bool { return p.allows(run, to, true) })
+		run.Commands, err = process.OpenGate(run.Tag, func(_ *process.Gate, to process.Destination) bool { return p.allows(run, to, true) })
 	}
 	return err
 }
@@ -77,24 +79,52 @@ func (p *Policy) ReachableOriginals() []string {
 	return p.RealData.ReachableOriginals(p.MayConnect)
 }
 
-// A decision says whether a connection is made, and whether the user hears of it.
+// A decision says whether a call is made, and whether the user hears of it.
 type decision int
 
 const (
 	refuse decision = iota
 	allow
-	noServer // a unix socket that does not exist, as when libpq looks for Kerberos. It would fail anyway, so it is not reported
+	// refuseSilently is for a tool's housekeeping, and for a unix socket that does not exist, as when libpq looks for Kerberos.
+	refuseSilently
 )
 
-// allows decides a connection of a run, and records what the user has to know.
+// decideByFiles decides a write, and allows a socket in the run's own files. It returns the destination by the name that the user knows.
+func decideByFiles(files *workdir.Files, to process.Destination) (process.Destination, decision) {
+	if to.Socket != "" {
+		var isOwn bool
+		if to.Socket, isOwn = files.Owns(to.Socket); isOwn {
+			return to, allow
+		}
+	}
+	switch {
+	case to.File == "" || to.Unreadable != "":
+		return to, refuse
+	case files.MayChange(to.File):
+		return to, allow
+	case workdir.IsHousekeeping(to.File):
+		return to, refuseSilently
+	}
+	return to, refuse
+}
+
+// allows decides a connection or a write of a run, and records what the user has to know.
 func (p *Policy) allows(run *Run, to process.Destination, isCommand bool) bool {
+	to, d := decideByFiles(run.Files, to)
+	if d == allow || d == refuseSilently {
+		return d == allow
+	}
+	if to.File != "" {
+		p.refuseWrite(run, to, isCommand)
+		return false
+	}
 	if isHarmless(to, run.Dir, run.Addresses()) || p.wasAllowed(to) {
 		return true
 	}
 	if isCommand && p.isServerWithoutCopies(to) {
 		return true
 	}
-	d := p.search(run.serves, to)
+	d = p.search(run.serves, to)
 
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -108,6 +138,15 @@ func (p *Policy) allows(run *Run, to process.Destination, isCommand bool) bool {
 		p.refuseLocked(run, to, isCommand)
 	}
 	return d == allow
+}
+
+func (p *Policy) refuseWrite(run *Run, to process.Destination, isCommand bool) {
+	if isPlayedAgain := run.Files.NoteRefusal(); isPlayedAgain {
+		return
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.refuseLocked(run, to, isCommand)
 }
 
 func (p *Policy) wasAllowed(to process.Destination) bool {
@@ -182,7 +221,7 @@ func (p *Policy) searchSocket(serves func(process.Destination) bool, to process.
 	case exists, p.leadsToData(to):
 		return refuse
 	}
-	return noServer
+	return refuseSilently
 }
 
 // leadsToData reports whether a unix socket seems to be that of a database or of a container engine.
@@ -223,7 +262,11 @@ func canonical(a netip.AddrPort) netip.AddrPort {
 	return netip.AddrPortFrom(ip, a.Port())
 }
 
+// keyOf is the same for all files of a folder, because their names may differ from run to run.
 func keyOf(to process.Destination) process.Destination {
+	if to.File != "" {
+		to.File = path.Dir(to.File)
+	}
 	to.Address = canonical(to.Address)
 	return to
 }

@@ -7,7 +7,6 @@ import (
 	"net/netip"
 	"net/url"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 
@@ -15,10 +14,11 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
 	"github.com/fencepostmq/fencepost/internal/sweep/guard/otherserver"
 	"github.com/fencepostmq/fencepost/internal/sweep/program/process"
+	"github.com/fencepostmq/fencepost/internal/sweep/program/workdir"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
-// A Refusal is a server that the program has asked for in vain, or a file that it could only read. As an error, it ends the sweep.
+// A Refusal is a server that the program has asked for in vain, or a folder that it could not change. As an error, it ends the sweep.
 type Refusal struct {
 	To       process.Destination // as it was first asked for
 	Text     string              // names the address, what probably listens there, and the flag to add
@@ -28,19 +28,20 @@ type Refusal struct {
 
 	shown       string // what otherserver.Probe has found there
 	isFatal     bool
-	isOfCommand bool          // --setup, --effects or --teardown was the first to ask
+	isOfCommand bool          // --setup, --effects, --teardown or --disturb was the first to ask
 	explained   chan struct{} // is closed when the fields above are set
 	isUsual     bool          // a run without faults has asked for it; the lock of the policy guards it
 }
 
 func (r *Refusal) Error() string { return r.Text }
 
-// maxRefusals is the number of refused servers that a sweep names. It refuses any further ones, too.
+// maxRefusals is the number of refused servers that a sweep names, and that of refused folders. It refuses any further ones, too.
 const maxRefusals = 100
 
 func (p *Policy) refuseLocked(run *Run, to process.Destination, isCommand bool) {
 	i := slices.IndexFunc(p.refusals, func(r *Refusal) bool { return keyOf(r.To) == keyOf(to) })
-	if i < 0 && len(p.refusals) == maxRefusals {
+	isAlike := func(r *Refusal) bool { return (r.To.File == "") == (to.File == "") }
+	if i < 0 && len(lists.Filter(p.refusals, isAlike)) == maxRefusals {
 		return
 	}
 	if i < 0 {
@@ -55,7 +56,7 @@ func (p *Policy) refuseLocked(run *Run, to process.Destination, isCommand bool) 
 func (p *Policy) announce(r *Refusal, isOwn func(process.Destination) bool) {
 	defer close(r.explained)
 	if r.To.File != "" {
-		r.Text = text.Printable(readOnlyText(r.To.File))
+		r.Text = text.Printable(ExplainWrite(p.Project, r.To))
 	} else {
 		r.Text = text.Printable("refused a connection to " + r.To.String() + ", " + p.explain(r, isOwn))
 	}
@@ -76,16 +77,22 @@ func (p *Policy) stop(r *Refusal) {
 	p.err = cmp.Or(p.err, error(r))
 }
 
-func readOnlyText(file string) string {
-	return fmt.Sprintf("%s is read-only in each run, so that it keeps its content. If the program writes there, give each run its own file: "+
-		"add --setup %s, give the program the path {dir}/%s with --env or as an argument, and let --effects print its rows",
-		file, text.ShellWord("cp "+text.ShellWord(file)+"* {dir}"), filepath.Base(file))
+// ExplainWrite returns the text for a refused change of a file.
+func ExplainWrite(project *workdir.Project, to process.Destination) string {
+	if to.Unreadable != "" {
+		return "refused a write to " + to.File + ", " + unreadableText(to)
+	}
+	return project.ExplainRefusal(to.File)
+}
+
+func unreadableText(to process.Destination) string {
+	return "because " + to.Unreadable + "; to run such a program, add --confine=false"
 }
 
 // explain finds out what a refused server is, and returns the words that follow its address.
 func (p *Policy) explain(r *Refusal, isOwn func(process.Destination) bool) string {
 	if r.To.Unreadable != "" {
-		return "because " + r.To.Unreadable + "; to run such a program, add --confine=false"
+		return unreadableText(r.To)
 	}
 	addFlag := "add --may-connect " + text.ShellWord(r.To.String())
 	if isContainerEngine(r.To.Socket) {
@@ -134,7 +141,7 @@ func (p *Policy) explain(r *Refusal, isOwn func(process.Destination) bool) strin
 func dependencyText(d dependency.Spec, hasCopies, isOfCommand bool, addFlag string) string {
 	name, who := d.Name, "the program"
 	if isOfCommand {
-		who = "the command of --setup, --effects or --teardown"
+		who = "the command of --setup, --effects, --teardown or --disturb"
 	}
 	advice := fmt.Sprintf("Let %s read that variable, and prefer it to .env, or give it {%s.host} and {%[2]s.port}, in a config file with --template. "+
 		"If it needs something else at that server, %s", who, name, addFlag)
@@ -185,6 +192,11 @@ func (p *Policy) list(includes func(*Refusal) bool) []*Refusal {
 
 // Refusals returns those of all runs, apart from Err.
 func (p *Policy) Refusals() []*Refusal { return p.list(func(*Refusal) bool { return true }) }
+
+// RefusedWrites returns those of Refusals that are about files.
+func (p *Policy) RefusedWrites() []*Refusal {
+	return p.list(func(r *Refusal) bool { return r.To.File != "" })
+}
 
 // UsualRefusals returns those of Refusals that a run without faults has met.
 func (p *Policy) UsualRefusals() []*Refusal {

@@ -5,7 +5,6 @@ package realdata
 import (
 	"context"
 	"slices"
-	"strings"
 	"sync"
 
 	"github.com/fencepostmq/fencepost/internal/lists"
@@ -59,7 +58,6 @@ const maxServers = 100
 // An Index is shared by the runs of one sweep. It is safe for concurrent use.
 type Index struct {
 	program Program
-	paths   []string
 
 	mu      sync.Mutex
 	servers []*server
@@ -75,7 +73,6 @@ func NewIndex(p Program) *Index {
 	}
 	for _, v := range variablesOf(&p) {
 		x.addVariable(v)
-		x.paths = append(x.paths, pathsIn(v.value)...)
 	}
 	return x
 }
@@ -104,19 +101,6 @@ func (x *Index) add(s *server) {
 		x.servers = append(x.servers, s)
 	}
 }
-
-// pathsIn returns the files that a value may name. The drivers disagree on whether sqlite:///app.db is in the root.
-func pathsIn(value string) []string {
-	url := fileURL().FindString(value)
-	if url == "" {
-		return []string{value}
-	}
-	path := strings.TrimLeft(url[strings.LastIndexByte(url, ':')+1:], "/")
-	return []string{path, "/" + path}
-}
-
-// Paths returns each text in the variables that may be the path of a database.
-func (x *Index) Paths() []string { return x.paths }
 
 // filter calls keeps with the lock.
 func (x *Index) filter(keeps func(*server) bool) []*server {

@@ -6,7 +6,6 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 
@@ -106,17 +105,6 @@ func TestDotEnv(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			want(t, described(indexOf(t, Program{}, content)), "PostgreSQL at db:5432; to give each run a copy, add --dependency ")
 		})
-	}
-}
-
-func TestPaths(t *testing.T) {
-	for value, path := range map[string]string{
-		"file:./dev.db?connection_limit=1": "./dev.db", "sqlite:///dev.db": "dev.db", "sqlite:////data/dev.db": "/data/dev.db",
-		"jdbc:sqlite:/data/dev.db": "/data/dev.db", "/data/dev": "/data/dev",
-	} {
-		if got := indexOf(t, Program{}, "X="+value).Paths(); !slices.Contains(got, path) {
-			t.Errorf("%s does not name %s", value, path)
-		}
 	}
 }
 

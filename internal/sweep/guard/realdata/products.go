@@ -17,13 +17,10 @@ type product struct {
 	recipe  string   // how each run gets its own; "" if the sweep copies it
 }
 
-const (
-	otherRecipe = "see fencepost docs databases#other-databases"
-	fileRecipe  = "put its file into {dir}, and print its rows with --effects"
-)
+const otherRecipe = "see fencepost docs databases#other-databases"
 
 // inFile stands for SQLite and H2. They have no server, so no connection shows whether the program uses them.
-var inFile = &product{recipe: fileRecipe}
+var inFile = new(product)
 
 // redis has copies as a dependency, and a recipe for the cases without one.
 var redis = &product{name: "Redis", schemes: []string{"redis", "rediss", "valkey", "valkeys"}, port: "6379", socket: "redis", recipe: "see fencepost docs databases#redis"}

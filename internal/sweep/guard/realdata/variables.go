@@ -42,7 +42,7 @@ func variablesOf(p *Program) (all []variable) {
 		environment[server.Spec().Name] = ""
 	}
 	all = listVariables(environment)
-	for _, v := range listVariables(readDotEnv(filepath.Join(p.Dir, ".env"))) {
+	for _, v := range listVariables(ReadDotEnv(filepath.Join(p.Dir, ".env"))) {
 		v.isInFile = true
 		_, v.isHidden = environment[v.name]
 		all = append(all, v)
@@ -61,8 +61,8 @@ func listVariables(values map[string]string) (all []variable) {
 	return all
 }
 
-// readDotEnv reads each line on its own, because the libraries differ in what they accept, and one odd line must not hide the others.
-func readDotEnv(path string) map[string]string {
+// ReadDotEnv reads each line on its own, because the libraries differ in what they accept, and one odd line must not hide the others.
+func ReadDotEnv(path string) map[string]string {
 	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() { // a password manager may put a pipe there
 		return nil
 	}

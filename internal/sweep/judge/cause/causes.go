@@ -41,7 +41,7 @@ func (e *Evidence) Find(special func(*Evidence) *Cause, moment string) *Cause {
 	if c := cmp.Or(e.cached, e.seenDirectly()); c != nil {
 		return c
 	}
-	if c := e.specificCause(special); c != nil {
+	if c := cmp.Or(e.repeatOfRelay(), e.specificCause(special)); c != nil {
 		return e.withContext(c)
 	}
 	switch {
@@ -123,9 +123,8 @@ func (e *Evidence) withContext(c *Cause) *Cause {
 	if !e.wouldIgnoreHideBug(c) {
 		c.Because = c.Because.With(e.offerIgnore())
 	}
-	fetch := e.Path.Find(func(s *story.Step) bool { return s.Role == story.Delivery })
-	if fetch != nil && c.Mistake != "" {
-		c.Process = cmp.Or(c.Process, fetch.Process)
+	if c.Mistake != "" && c.Process == "" {
+		c.Process = e.processToChange()
 	}
 	return c
 }

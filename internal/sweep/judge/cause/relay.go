@@ -4,14 +4,50 @@ import (
 	"slices"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
+	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/compare/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/story"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trace"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
+	"github.com/fencepostmq/fencepost/internal/text"
 )
 
-// This file has the causes of a record that the relay of an outbox has lost.
+// This file has the causes of a record that the relay of an outbox has lost, or has sent again.
+
+// repeatOfRelay returns the cause if a process that reads no topic has sent a record again, or nil. No transaction covers both its send and
+// the mark in its outbox. So an equal record is only a note, unless the user names the topic as exactly once.
+func (e *Evidence) repeatOfRelay() *Cause {
+	b, sink := e.Base, e.Finding.Sink
+	if e.Finding.Kind != compare.Duplicated || !e.IsInTopic() || b.Program != spec.Service || !b.IsWrittenWithoutReading(sink) {
+		return nil
+	}
+	mayDuplicate, isStrict := b.PromiseOf(sink)
+	if mayDuplicate || e.surplusOfReader() > 0 { // the consumer has filled the outbox twice
+		return nil
+	}
+	isByClient := e.Rec.Restarts == 0 && e.Rec.HasHiddenWrite(sink)
+	hasOutbox := b.Spec.Input.Len() > 0 || b.HasPolledTables()
+	isEqual := b.Reference.HasOnlyEqualRepeats(sink, e.Rec.Outputs)
+	c := &Cause{Text: e.Again() + " by a process that reads no topic"}
+	switch {
+	case isEqual && !isStrict && (hasOutbox || !isByClient):
+		c.Note = new(note.OfRepeat(sink, isByClient))
+		return c
+	case isByClient || !hasOutbox: // a setting of its producer, or a look at the topic, may avoid that
+		return nil
+	case isEqual:
+		c.Advice = "a relay cannot send a row and mark it in one step, so let the readers drop repeats, and leave out --expect " +
+			text.ShellWord(phrase.UserName(sink)+"=exactly-once")
+	default:
+		c.Advice = "let the relay send the same key and value in each attempt, so that readers can drop the repeat" + e.OrAllow()
+	}
+	c.Mistake, c.Reach = RepeatsWork, InTopics
+	return c
+}
 
 // ofRelay returns the cause if the lost record has reached an outbox table, and the relay has not sent it from there, or nil.
 func (e *Evidence) ofRelay() *Cause {

@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare/naming"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare/phrase"
@@ -39,7 +38,6 @@ const (
 	StillFailing = "still-failing"
 	Idle         = "idle"
 	FailingCall  = "failing-call"
-	Moved        = string(cell.Moved)
 	Doubled      = "doubled"
 	Sigterm      = "sigterm"
 	Rebalance    = "rebalance"
@@ -55,7 +53,7 @@ const (
 	SharedKey      = "shared-key"
 	Resent         = "resent"
 	TopicOrder     = "topic-order"
-	Keys           = "keys"
+	Lease          = "lease"
 	LowCommit      = "low-commit"
 
 	OriginalChanged = "original-changed"
@@ -69,9 +67,9 @@ func (n Note) IsAboutRealData() bool {
 // Names lists the names of all notes.
 var Names = []string{
 	Unserved, UnknownTopic, EmptyTopic, Uncommitted, Blocked, Stale, Teardown, Bypass, Twice, NewTopic, NoCell,
-	Repeated, GivenUp, StillFailing, Idle, FailingCall, Moved, Doubled, Registry, Outside,
+	Repeated, GivenUp, StillFailing, Idle, FailingCall, Doubled, Registry, Outside,
 	NoEffect, NoConfirmation, Differs, Background, Expired, NoRecord, Sigterm, Rebalance, Order,
-	SharedKey, Resent, TopicOrder, Keys, Refused, LowCommit, OriginalChanged,
+	SharedKey, Resent, TopicOrder, Lease, Refused, LowCommit, OriginalChanged,
 }
 
 // WithoutFaults returns what the user should know about two runs without faults.
@@ -110,6 +108,15 @@ func OfRegistry(s *spec.Spec) []Note {
 		"the input in %s has the schema ids of Fencepost's registry, but the program asks your registry, where these ids may mean other schemas: "+
 			"leave out --dependency %s, or replace --schema with an export that has your ids",
 		phrase.TopicList(s.Framed), spec.RegistryVariable)}}
+}
+
+// OfRepeat says that a topic gets an equal record again. isByClient says that the client's own retry has sent it.
+func OfRepeat(topic string, isByClient bool) Note {
+	why := "the program had sent it, but had not yet marked it as sent"
+	if isByClient {
+		why = "its producer has no idempotence, and resends it if the response is lost"
+	}
+	return Note{Name: Repeated, Text: fmt.Sprintf("after a fault, %s gets a record again, so its readers have to drop repeats: %s", phrase.PlaceName(topic), why)}
 }
 
 // OfNewSinks names the topics and tables that get records only with a fault, unless records were moved there.
@@ -169,21 +176,12 @@ func OfTopicOrder(topics []string) Note {
 		"keep a record until the one that it needs has come, or complete its output then"}
 }
 
-// OfOtherKeys names the sinks with keys of Redis that a fault has changed, and that are no outputs.
-func OfOtherKeys(sinks []string) (notes []Note) {
-	for _, sink := range sinks {
-		name, keys, _ := strings.Cut(phrase.UserName(sink), ".")
-		notes = append(notes, Note{Name: Keys, Text: fmt.Sprintf("the keys %s in %s differ after a fault; if they are outputs and no cache, add --copy %[2]s", phrase.Quote(keys), name)})
-	}
-	return notes
-}
-
 // OfExpiredKeys says that the sweep has ended a lease in Redis, which may hide what a program does that gives up later.
 func OfExpiredKeys(r *recording.Recording) []Note {
 	if !slices.ContainsFunc(r.Expiries, func(e recording.Expiry) bool { return e.Key != "" }) {
 		return nil
 	}
-	return []Note{{Name: Keys, Text: "the program kept asking Redis for a key of a dead process, so the sweep let that key expire early; " +
+	return []Note{{Name: Lease, Text: "the program kept asking Redis for a key of a dead process, so the sweep let that key expire early; " +
 		"if the program gives up before the key really expires, it must not commit the record"}}
 }
 

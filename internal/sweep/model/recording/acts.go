@@ -44,6 +44,15 @@ func WritesTo(sink, run string) func(*trace.Act) bool {
 	}
 }
 
+// HasHiddenWrite reports whether a fault has hidden from a producer without idempotence that its batch is stored in a topic.
+func (r *Recording) HasHiddenWrite(topic string) bool {
+	if r.Trace.Topics[naming.InRun(topic, r.Name)].HasIDs {
+		return false
+	}
+	isTopic := WritesTo(topic, r.Name)
+	return slices.ContainsFunc(r.Acts, func(a trace.Act) bool { return a.Kind == trace.Written && a.Fault != "" && a.Applied && isTopic(&a) })
+}
+
 // Delivers reports whether an act of a run is a fetch with records of a topic.
 func Delivers(a *trace.Act, topic, run string) bool {
 	for p := range a.Ranges {

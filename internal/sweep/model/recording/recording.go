@@ -80,10 +80,11 @@ type Recording struct {
 	Acts        []trace.Act      `json:",omitempty"`
 	FailedCalls []FailedCall     `json:",omitempty"`
 	Fed         []trace.Location // of each input record
+	Chosen      []string         `json:",omitempty"` // the topics that have spec.Spec.Partitions
 	FedAt       []float64        `json:",omitempty"` // when each was written, as in the timeline
 	Refused     []string         `json:",omitempty"` // a sentence for each server that --confine has refused; the judge gets only those that are new in a cell
 	Outputs     compare.Run
-	OtherKeys   compare.Run `json:",omitempty"` // those of Redis that are no outputs
+	Unnamed     Unnamed `json:",omitzero"`
 
 	Late *Late `json:",omitempty"` // nil unless the run has outputs that may only have come late
 

@@ -11,7 +11,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/fencepostmq/fencepost/internal/lists"
 	"github.com/fencepostmq/fencepost/internal/recordfile"
 	"github.com/fencepostmq/fencepost/internal/schema"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
@@ -200,19 +199,37 @@ const maxObjects = 200
 func (in *Input) JSONObjects(topic string) (values [][]byte) {
 	for i := 0; i < in.Len() && len(values) < maxObjects; i++ {
 		if in.Index.Input(i).Topic == topic && in.IsJSONObject(i) {
-			values = append(values, in.Records[i].Value)
+			values = append(values, in.Index.Input(i).Record.Value)
 		}
 	}
 	return values
 }
 
-// IsJSONObject reports whether a record is sent as a JSON object, without the frame of a schema registry.
-func (in *Input) IsJSONObject(i int) bool {
-	value := bytes.TrimSpace(in.Records[i].Value)
-	return bytes.HasPrefix(value, []byte("{")) && json.Valid(value)
+// IsJSONObject reports whether a record is a JSON object, or a schema has encoded it from one.
+func (in *Input) IsJSONObject(i int) bool { return isJSONObject(in.Index.Input(i).Record.Value) }
+
+func isJSONObject(value []byte) bool {
+	return bytes.HasPrefix(bytes.TrimSpace(value), []byte("{")) && json.Valid(value)
 }
 
-// IsJSON reports whether each topic has JSON objects.
-func (in *Input) IsJSON() bool {
-	return in.Len() > 0 && lists.Every(in.Topics, func(topic string) bool { return len(in.JSONObjects(topic)) > 0 })
+// HasJSON reports whether each topic has JSON objects, and whether any of them is sent in the encoding of a schema.
+func (s *Spec) HasJSON() (hasJSON, isEncoded bool) {
+	for _, topic := range s.Input.Topics {
+		objects := s.Input.JSONObjects(topic)
+		if len(objects) == 0 {
+			return false, false
+		}
+		sent, err := s.EncodeValue(topic, objects[0])
+		if err != nil {
+			return false, false // it was saved in its encoding, and its JSON does not lead back there
+		}
+		isEncoded = isEncoded || !isJSONObject(sent)
+	}
+	return s.Input.Len() > 0, isEncoded
+}
+
+// EncodeValue returns the bytes that an input record has for a value in JSON. It fails if that does not fit the schema of the topic.
+func (s *Spec) EncodeValue(topic string, value []byte) ([]byte, error) {
+	encoded, _, err := s.schemas.Encode(topic, false, value)
+	return encoded, err
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
 	"github.com/fencepostmq/fencepost/internal/sweep/guard/confine"
+	"github.com/fencepostmq/fencepost/internal/sweep/program/workdir"
 	"github.com/fencepostmq/fencepost/internal/text"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/fencepostmq/fencepost/internal/verdict/identity"
@@ -60,8 +61,9 @@ type Program struct {
 
 	guessedLogins map[string]guessedLogin // by dependency, see Resolve
 
-	Confine    bool     // the program reaches only the servers of its run, and changes no SQLite file of the user
+	Confine    bool     // the program reaches only the servers of its run, and changes only its own files
 	MayConnect []string // and these: HOST:PORT, or the path of a unix socket
+	MayWrite   []string // the files and folders of the user that all runs share, and may change
 
 	AllowForeignWrites bool     // a run may write to data that has no copy: roles, other databases, foreign tables and dblink
 	Copies             []string // the dependencies whose keys are always compared, and that are copied in spite of a placeholder
@@ -107,7 +109,7 @@ const MostKinds = 1000
 var envEntry = text.Regexp(`^[^=\x00]+=[^\x00]*$`)
 
 func (p *Program) check() error {
-	if err := errors.Join(p.checkProcesses(), p.checkRequests(), confine.CheckAddresses(p.MayConnect)); err != nil {
+	if err := errors.Join(p.checkProcesses(), p.checkRequests(), confine.CheckAddresses(p.MayConnect), workdir.CheckMayWrite(p.MayWrite)); err != nil {
 		return err
 	}
 	switch {
@@ -240,11 +242,12 @@ func (p *Program) dependencies() (all []dependency.Spec, err error) {
 	if err := checkCopies(p.Copies, all); err != nil {
 		return nil, err
 	}
-	if len(p.Calls) > 0 && !slices.ContainsFunc(all, func(d dependency.Spec) bool { return d.Kind() == dependency.HTTP }) {
+	hasAPI := slices.ContainsFunc(all, func(d dependency.Spec) bool { return d.Kind() == dependency.HTTP })
+	if len(p.Calls) > 0 && !hasAPI {
 		return nil, errors.New("--calls needs a --dependency with an http URL, or stub")
 	}
-	if p.CallsKey != "" && len(p.Calls) == 0 {
-		return nil, errors.New("--calls-key needs --calls")
+	if p.CallsKey != "" && !hasAPI {
+		return nil, errors.New("--calls-key needs a --dependency with an http URL, or stub")
 	}
 	return all, dependency.CheckCalls(p.Calls)
 }

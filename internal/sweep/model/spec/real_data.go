@@ -10,11 +10,15 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency/originals"
 	"github.com/fencepostmq/fencepost/internal/sweep/guard/confine"
 	"github.com/fencepostmq/fencepost/internal/sweep/guard/realdata"
+	"github.com/fencepostmq/fencepost/internal/sweep/program/workdir"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
-// GuardRealData sets RealData and Policy. Call it after Open.
-func (s *Spec) GuardRealData(warn func(string)) {
+// GuardRealData sets RealData, Project and Policy. Call it after Open. A plain run works in the user's folder.
+func (s *Spec) GuardRealData(isPlainRun bool, warn func(string)) {
+	if !isPlainRun {
+		s.Project = workdir.NewProject(workdir.Options{Dir: s.Dir, MayWrite: s.MayWrite, IsConfined: s.Confine, Warn: warn})
+	}
 	p := realdata.Program{
 		Dir: s.Dir, HasEffects: s.Effects != "", HasCalls: len(s.Calls) > 0,
 		Env: slices.Concat(s.FileEnv, s.Env, assignmentsIn(s.Processes), assignmentsIn([]string{"program=" + strings.Join(s.Command, " ")})),
@@ -26,7 +30,7 @@ func (s *Spec) GuardRealData(warn func(string)) {
 	if !s.Confine {
 		return
 	}
-	s.Policy = &confine.Policy{MayConnect: s.MayConnect, Files: s.sqliteFiles(), HasFixedBroker: s.Listen != "", RealData: s.RealData, Notice: warn}
+	s.Policy = &confine.Policy{MayConnect: s.MayConnect, Project: s.Project, HasFixedBroker: s.Listen != "", RealData: s.RealData, Notice: warn}
 	if len(s.MayConnect) > 0 {
 		warn("each run repeats the program's calls to " + text.Printable(text.JoinAnd(s.MayConnect)) + ", which --may-connect allows")
 	}
@@ -35,17 +39,9 @@ func (s *Spec) GuardRealData(warn func(string)) {
 	}
 }
 
-// sqliteFiles returns the databases in the program's folder, and those that a variable or an argument names.
-func (s *Spec) sqliteFiles() []string {
-	return originals.FindSQLite(s.Dir, slices.Concat(s.RealData.Paths(), s.Command)...)
-}
-
 // WatchOriginals sets Originals. Call it after GuardRealData, and before the first run.
 func (s *Spec) WatchOriginals(ctx context.Context, warn func(string)) {
 	var all []originals.Source
-	if !s.Confine { // otherwise only another process can change them
-		all = append(all, originals.SQLiteFiles(s.sqliteFiles()))
-	}
 	for _, server := range s.Servers {
 		if source, ok := server.Original(); ok {
 			all = append(all, source)

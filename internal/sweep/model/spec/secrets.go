@@ -22,19 +22,43 @@ var (
 
 const minToken = 8
 
-// labelled matches a name and its value in a command: NAME=VALUE, --name VALUE, a header, or a field of JSON.
-var labelled = text.Regexp(`(?:([\w.\[\]-]+)\\?["']?(?:=|:\s*)|(?:^|\s)--?([\w-]+)\s+)(?:'([^']*)'|\\?"([^"\\]*)|([^\s;&|'"\\)]+))`)
-
 // userAndPassword matches the credentials of curl. A user of only digits is one of docker run, with its group.
 var userAndPassword = text.Regexp(`(?:^|\s)(?:-u|--user)[\s=]*["']?(?:\d*[^\s\d:'"][^\s:'"]*)?:([^\s'"]+)`)
 
 // passwordInSQL matches the password of a role, also if a shell has quoted its quote.
 var passwordInSQL = text.Regexp(`(?i)\b(?:password|identified\s+by)\s+[\\"]*'[\\'"]*([^'\s][^']*)'`)
 
+// commandLines returns all commands apart from those of Processes, each as a line for a shell.
+func (p *Program) commandLines() []string {
+	return []string{text.ShellLine(p.Command...), p.Setup, p.Teardown, p.Effects, p.Disturb, p.Signal}
+}
+
+// namedSettings returns the settings that the user has given as NAME=VALUE.
+func (p *Program) namedSettings() []string {
+	return slices.Concat(p.FileEnv, p.Env, p.Processes, p.Dependencies, p.RequestsVars)
+}
+
+// inheritedVariables returns the variables that the program has without a flag: those of the shell, and those of .env, which many programs read.
+func (p *Program) inheritedVariables() []string {
+	entries := os.Environ()
+	for name, value := range realdata.ReadDotEnv(filepath.Join(p.Dir, ".env")) {
+		entries = append(entries, name+"="+value)
+	}
+	return entries
+}
+
+// keysInSettings returns the values that are secrets by their shape.
+func (p *Program) keysInSettings(inherited []string) (keys []string) {
+	for _, setting := range slices.Concat(p.commandLines(), p.namedSettings(), inherited) {
+		keys = append(keys, text.KeysIn(setting)...)
+	}
+	return keys
+}
+
 // secretsInSettings returns the values that are secrets by their place in a command or in a variable.
-func (p *Program) secretsInSettings() (secrets []string) {
-	lines := slices.Concat(p.Command, []string{text.ShellLine(p.Command...), p.Setup, p.Teardown, p.Effects, p.Disturb, p.Signal})
-	for _, entry := range slices.Concat(p.FileEnv, p.Env, p.Processes, p.Dependencies, os.Environ()) {
+func (p *Program) secretsInSettings(inherited []string) (secrets []string) {
+	lines := slices.Concat(p.Command, p.commandLines())
+	for _, entry := range slices.Concat(p.namedSettings(), inherited) {
 		lines = append(lines, valueOf(entry))
 	}
 	for _, line := range lines {
@@ -43,7 +67,7 @@ func (p *Program) secretsInSettings() (secrets []string) {
 			secrets = append(secrets, m[1])
 		}
 	}
-	secrets = slices.DeleteFunc(secrets, noSecret().MatchString)
+	secrets = slices.DeleteFunc(secrets, text.PointsToSecret)
 	secrets = append(secrets, unencodedPasswords(strings.Join(lines, "\n"))...)
 	secrets = slices.DeleteFunc(secrets, func(v string) bool { return text.IsTooCommonToHide(v) || hasPlaceholder().MatchString(v) })
 	return append(secrets, text.MySQLPasswordsIn(text.ShellLine(p.Command...))...) // also a short one, which is a word of its own
@@ -73,23 +97,14 @@ func unencodedPasswords(settings string) (secrets []string) {
 	return secrets
 }
 
-// noSecret matches a value that says where a secret is, such as a variable or a file, and the scheme before one.
-var noSecret = text.Regexp(`^(?:$|[$~@-]|\.{0,2}/|(?i:bearer|basic|token)$)`)
-
 func labelledSecrets(line string) (secrets []string) {
-	for {
-		at := labelled().FindStringSubmatchIndex(line)
-		if at == nil {
-			return secrets
-		}
-		m := labelled().FindStringSubmatch(line[at[0]:at[1]])
-		name, value := m[1]+m[2], m[3]+m[4]+m[5]
+	text.EachLabelled(line, func(name, value string, _ int) {
 		isVariable := name == strings.ToUpper(name) && text.IsSecretName(name)
 		if isVariable || text.IsSecretParameter(name, value) {
 			secrets = append(secrets, value)
 		}
-		line = line[max(at[3], at[5]):] // a value may have names of its own, as a URL does
-	}
+	})
+	return secrets
 }
 
 // assignment matches NAME=VALUE in a shell line, with a value that may be in quotes and is no other variable.
@@ -133,10 +148,10 @@ func isSecretVariable(name, value string) bool {
 	return !hasPlaceholder().MatchString(value)
 }
 
-// inheritedSecrets returns those of the shell's variables. A shell has many that are not meant for the program, so a value that may be a word of
+// inheritedSecrets returns those of inheritedVariables. A shell has many that are not meant for the program, so a value that may be a word of
 // a report is public, as with MAX_TOKEN=4096 or SECRET_STORE=record.
-func inheritedSecrets() (secrets, public []string) {
-	for _, entry := range os.Environ() {
+func inheritedSecrets(inherited []string) (secrets, public []string) {
+	for _, entry := range inherited {
 		name, value, _ := strings.Cut(entry, "=")
 		if !isSecretVariable(name, value) || text.IsTooCommonToHide(value) {
 			continue
@@ -160,10 +175,31 @@ func (p *Program) inputNames() []string {
 	return names
 }
 
+// pathInSetting matches the characters of a usual path.
+var pathInSetting = text.Regexp(`[\w./-]+`)
+
+// fileNames returns the program's folder, and the files that exist and that a setting names.
+func (p *Program) fileNames() []string {
+	dir, _ := filepath.Abs(p.Dir) // without it, there is one name less
+	names := []string{dir}
+	settings := slices.Concat(p.commandLines(), p.namedSettings(), p.Templates, []string{p.EnvFile})
+	for _, path := range pathInSetting().FindAllString(strings.Join(settings, " "), -1) {
+		whole := path
+		if !filepath.IsAbs(path) {
+			whole = filepath.Join(dir, path)
+		}
+		if _, err := os.Stat(whole); err == nil {
+			names = append(names, path, filepath.Base(path))
+		}
+	}
+	return names
+}
+
 // Redactor removes the secrets that the program and the shell have, and some known ones.
 func (p *Program) Redactor(known ...string) *text.Redactor {
-	secrets, doubtful := inheritedSecrets()
-	secrets, public := append(secrets, known...), []string{"password", "postgres", os.Getenv("PGUSER")}
+	inherited := p.inheritedVariables()
+	secrets, doubtful := inheritedSecrets(inherited)
+	secrets, public := slices.Concat(secrets, known, p.keysInSettings(inherited)), []string{"password", "postgres", os.Getenv("PGUSER")}
 	variables := slices.Concat(p.FileEnv, p.Env, p.RequestsVars, assignmentsIn(p.Processes))
 	for _, name := range passwordVariables {
 		variables = append(variables, name+"="+os.Getenv(name))
@@ -185,14 +221,16 @@ func (p *Program) Redactor(known ...string) *text.Redactor {
 			continue
 		}
 		for _, match := range nameInURL().FindAllStringSubmatch(text.NewRedactor().Redact(d.URL), -1) {
-			public = append(public, match[1])
+			if isTokenAsUser := text.IsGenerated(match[1]) && strings.Contains(d.URL, match[1]+"@"); !isTokenAsUser {
+				public = append(public, match[1])
+			}
 		}
 	}
-	for _, value := range append(p.secretsInSettings(), doubtful...) {
+	for _, value := range append(p.secretsInSettings(inherited), doubtful...) {
 		if text.IsOrdinary(value) && !slices.Contains(secrets, value) {
 			public = append(public, value)
 		}
 		secrets = append(secrets, value)
 	}
-	return text.NewRedactor(secrets...).Public(public...).Names(p.inputNames()...)
+	return text.NewRedactor(secrets...).Public(public...).Names(p.inputNames()...).Names(p.fileNames()...)
 }

@@ -2,6 +2,7 @@ package spec
 
 import (
 	"cmp"
+	"os"
 	"strings"
 	"testing"
 
@@ -91,4 +92,36 @@ func TestSecretsInCommand(t *testing.T) {
 			t.Errorf("%s\nbecame %s\nwant   %s", command, got, want)
 		}
 	}
+}
+
+func TestSecretsByShape(t *testing.T) {
+	key := func(name string) string { return name + "9fK2mQ7x" + "Lp41ZrT8wJ5v" }
+	t.Chdir(t.TempDir())
+	t.Setenv("GH_PAT", key("a"))
+	if err := os.WriteFile(".env", []byte("CHAT=https://chat.invalid/services/"+key("b")+"\nMAIL_PASSWORD=swordfish"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	p := Program{
+		Command: []string{"./api", key("c"), "--commit", strings.Repeat("3f2b8c1e77", 4)}, Processes: []string{"worker=./worker --mail=" + key("d")},
+		Env: []string{"MAPS=" + key("e"), "TOPIC=" + key("topic")}, Setup: "./seed " + key("f"), Inputs: []string{key("topic") + "=orders.jsonl"},
+		Dependencies: []string{"DB=postgres://" + key("g") + "@localhost/" + key("shop")},
+	}
+	cases := map[string]string{key("topic"): "", key("shop"): "", p.Command[3]: "", "POST /services/" + key("b"): "POST /services/***", "swordfish": "***"}
+	for name := range strings.SplitSeq("acdefg", "") {
+		cases["got "+key(name)] = "got ***"
+	}
+	wantRedacted(t, p.Redactor(), cases)
+}
+
+func TestFilesAreNoSecrets(t *testing.T) {
+	t.Chdir(t.TempDir())
+	if err := os.WriteFile("march_2026.csv", nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	long := strings.Repeat("9fK2mQ7xLp", 40) // too long for the name of a file
+	p := Program{Command: []string{"./api", "--rates=march_2026.csv", long}, Env: []string{"SHEET_KEY=march_2026", "DB_PASSWORD=billing"}}
+	wantRedacted(t, p.Redactor(), map[string]string{
+		"no rate in march_2026.csv, at src/billing/main.go and billing.py": "",
+		"march_2026, billing and " + long:                                  "***, *** and ***",
+	})
 }

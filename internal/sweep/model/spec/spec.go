@@ -24,6 +24,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/guard/realdata"
 	"github.com/fencepostmq/fencepost/internal/sweep/program/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/program/process"
+	"github.com/fencepostmq/fencepost/internal/sweep/program/workdir"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
@@ -35,12 +36,14 @@ type Spec struct {
 
 	Members         []Member               // with --input, the one that reads it is first once that is known
 	Habits          map[string]pace.Habits // nil until they are learned
-	HasOnlyKeys     bool                   // the program has no output but the keys of Redis
 	Background      *compare.Background    // nil until the program has been watched for one
 	Topics          []string               // that each run creates
+	Partitions      int32                  // of the topics to which the user gives no number; 0 for the broker's default
 	RequestFile     *RequestFile           // or nil
 	Input           *Input
-	Framed          []string // the input topics whose records have the id of a schema
+	Units           *compare.Index // the words of the input, or of the requests
+	Framed          []string       // the input topics whose records have the id of a schema
+	schemas         *schema.Set    // that encode the input
 	TemplateFiles   []Template
 	Aggregates      map[string]compare.Part // by the user's name of the sink
 	Duplicates      map[string]bool         // whether they are allowed, by the same name
@@ -55,6 +58,7 @@ type Spec struct {
 	TableSecrets     *text.SecretSet            // the same
 	RealData         *realdata.Index            // see GuardRealData
 	Originals        *originals.Watch           // nil in a plain single run
+	Project          *workdir.Project           // nil in a plain single run
 	Policy           *confine.Policy            // nil without Confine
 }
 
@@ -105,6 +109,10 @@ func New(p Program, t pace.Timers, timeout time.Duration, notice func(string)) (
 	if s.Input, err = p.readInput(schemas, notice); err != nil {
 		return nil, err
 	}
+	if s.Units = s.Input.Index; s.RequestFile != nil {
+		s.Units = compare.NewIndex(s.RequestsAsInput())
+	}
+	s.schemas = schemas
 	s.Framed = slices.DeleteFunc(p.inputTopics(), func(topic string) bool { return !schemas.IsFramed(topic) })
 	return s, nil
 }

@@ -47,7 +47,8 @@ type Profile struct {
 	// GetsInputAtOnce says that the program has exited in the run that feeds records one at a time, and has got the rest at its restart.
 	GetsInputAtOnce bool
 
-	HasJSONInput bool // each input topic has JSON objects
+	HasJSONInput   bool // each input topic has JSON objects
+	HasEncodedJSON bool `json:",omitempty"` // the same, but a schema encodes some
 
 	HasWords  bool // some output is traced to the input by its words
 	HasTotals bool // some output is an aggregate, or is only counted
@@ -64,6 +65,7 @@ type Profile struct {
 	ChecksOrder bool // --ordered finds a key with several outputs in a topic
 	HasDisorder bool // those of some key come in another order in each run without faults
 
+	Producers   []ended.Producer        // one for each topic that the program writes
 	TopicWrites map[string]count.Writes // by topic
 	// BusiestPartitions has the partition that gets the most records, for each topic in which several get some.
 	BusiestPartitions map[string]int32
@@ -74,7 +76,7 @@ type Profile struct {
 	Process   ProcessProfile   // of the one process that a profile is about, see Profile.of
 	Request   *RequestProfile  // that it is about, or nil
 
-	Lags        []Lag     // one for each relay, and one for each consumer, that has a suitable pair of requests
+	Lags        []Lag     // of each relay and consumer that has a suitable pair of requests
 	UntriedLags []Untried // why other related events get no cell
 
 	MaxOperations int // see the constant

@@ -24,6 +24,8 @@ type Trial struct {
 	Action    Action
 	AtLaunch  bool          // the broker starts with the rule, so that it comes before those of a scenario
 	ExtraTime time.Duration // that the run gets beyond its limit, because the fault lasts so long
+	// AwaitsClient says that the fault lasts until the client gives up. Its retries do not count against the limit.
+	AwaitsClient bool
 
 	Record int // that the fault is aimed at if the cell of a service has a Kind, or AnyRecord
 	// IsRedundant says that other cells find the same. It runs only if a pattern or an earlier report asks for it.
@@ -44,6 +46,7 @@ type Trial struct {
 	LeftOut      []int    // the requests that a run without faults does not send
 	Pair         Pair
 	Lag          Lag
+	OnePartition []string // the topics that get one partition in place of the two that the sweep has chosen
 
 	FailedWrites []Point // the writes that fail, too; see failFailureRecords
 

@@ -13,6 +13,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
+	"github.com/fencepostmq/fencepost/internal/sweep/program/panics"
 )
 
 // A Run is a trial, with where and how it is played.
@@ -41,7 +42,8 @@ type Runner struct {
 // isCrowded reports whether the machine has no room for another start. It is called one at a time, and may be nil.
 func New(ctx context.Context, limit int, isCrowded func() bool) (*Runner, context.Context) {
 	ctx, cancel := context.WithCancel(ctx)
-	return &Runner{admission: admission{limit: limit, isCrowded: isCrowded, changed: make(chan struct{})}, cancel: cancel}, ctx
+	r := &Runner{admission: admission{limit: limit, isCrowded: isCrowded, changed: make(chan struct{})}, cancel: cancel}
+	return r, panics.WithHandler(ctx, r.EndIfFatal)
 }
 
 // Begin queues a run, and returns at once. Runs are admitted in the order of the calls.
@@ -49,10 +51,12 @@ func (r *Runner) Begin(ctx context.Context, run Run) *Pending {
 	// Two runs without faults have to overlap also on a crowded machine, because that shows a shared port or directory.
 	t := &ticket{ignoresCrowd: run.Trial.Purpose == trial.Learn}
 	r.update(func() { r.tickets = append(r.tickets, t) })
-	return Go(func() (*recording.Recording, error) {
+	return Go(ctx, func() (rec *recording.Recording, err error) {
 		defer r.leave(t)
+		defer panics.Catch(ctx, &err) // before the next run is admitted
+		rec = &recording.Recording{Cell: run.Trial.Cell, Purpose: run.Trial.Purpose}
 		if !r.enter(ctx, t) {
-			return &recording.Recording{Cell: run.Trial.Cell, Purpose: run.Trial.Purpose}, ctx.Err()
+			return rec, ctx.Err()
 		}
 		run.At.Started = sync.OnceFunc(func() { r.update(func() { t.state = running }) })
 		return r.play(ctx, run)
@@ -78,10 +82,11 @@ func (r *Runner) play(ctx context.Context, run Run) (*recording.Recording, error
 	return rec, err
 }
 
-// EndIfFatal ends all runs if an error means that another run would harm the user's data, or would show nothing.
+// EndIfFatal ends all runs if an error means that another run would harm the user's data, or would show nothing. So does a panic.
 func (r *Runner) EndIfFatal(err error) {
 	_, hasMissedKill := errors.AsType[*play.MissedKillError](err)
-	if !hasMissedKill && !play.IsBypass(err) {
+	_, isPanic := errors.AsType[*panics.Error](err)
+	if !hasMissedKill && !isPanic && !play.IsBypass(err) {
 		return
 	}
 	r.fatalMu.Lock()

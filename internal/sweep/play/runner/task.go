@@ -1,5 +1,11 @@
 package runner
 
+import (
+	"context"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/program/panics"
+)
+
 // A Task is work that goes on in the background. Callers wait at a channel, because the virtual time of a simulation stops at a lock.
 type Task[T any] struct {
 	ended chan struct{}
@@ -7,11 +13,12 @@ type Task[T any] struct {
 	err   error
 }
 
-// Go begins a task.
-func Go[T any](work func() (T, error)) *Task[T] {
+// Go begins a task. ctx only handles its panic, which becomes its error.
+func Go[T any](ctx context.Context, work func() (T, error)) *Task[T] {
 	t := &Task[T]{ended: make(chan struct{})}
 	go func() {
 		defer close(t.ended)
+		defer panics.Catch(ctx, &t.err)
 		t.value, t.err = work()
 	}()
 	return t

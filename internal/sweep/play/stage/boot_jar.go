@@ -21,15 +21,17 @@ import (
 // It reports whether this start keeps a jar that other starts replace, so that an archive of it would be of no use.
 func (c *Commands) useExtractedJar(start *process.Command, given []string) (keepsNestedJars bool) {
 	java, isPlain := parseJarCommand(start.Args)
-	switch {
-	case !isPlain:
+	if !isPlain {
 		return false
-	case !strings.Contains(strings.Join(given, " "), java.file()): // with {dir}, each run has its own jar
+	}
+	file := c.files.Original(java.file())
+	switch {
+	case !strings.Contains(strings.Join(given, " "), file): // with {dir}, each run has its own jar
 		return false
 	case c.config.Signal != "": // it may find the process by the path of its jar
 		return false
 	}
-	extracted := c.config.Tuning.extractOnce(java.file(), func(dir string) string { return java.extract(c.status.Context(), *start, dir) })
+	extracted := c.config.Tuning.extractOnce(file, func(dir string) string { return java.extract(c.status.Context(), *start, dir) })
 	if extracted == "" {
 		return false
 	}

@@ -25,7 +25,6 @@ type Broker interface {
 	CAFile() string
 	RegistryURL() string
 	Connections() (open, opened int64)
-	UpstreamError() error
 
 	Fault(rule string) error
 	RemoveFault(rule string) error
@@ -37,7 +36,6 @@ type Broker interface {
 	RemoveMembers(ctx context.Context, group string, members ...string) error
 	AbortTransaction(ctx context.Context, id string) error
 
-	Finish(ctx context.Context)
 	Close() error
 
 	server.Broker
@@ -64,6 +62,11 @@ type Launch struct {
 	Cell   cell.Cell // has only its Fault if its rule is armed later
 	Listen []string  // an address for each instance, by which the broker tells their connections apart
 
+	// Partitions is the number for topics to which the user gives none. OnChosen is called for each of them. 0 leaves the broker its default.
+	Partitions   int32
+	OnChosen     func(topic string)
+	OnePartition []string // those among them that get 1
+
 	Protected *protect.Cluster // what the run must not change in a real cluster; nil if it may change anything
 
 	Kill  func()              // for the fault action kill
@@ -73,13 +76,21 @@ type Launch struct {
 // Options returns the options of the broker, apart from its listeners. The user's options come after them, and override them.
 // http is fencepost.HTTP, which this package cannot import.
 func (l Launch) Options(http func(address string) kafkatest.Option) []kafkatest.Option {
-	options := []kafkatest.Option{Traced, l.Protect, kafkatest.OnKill(l.Kill), kafkatest.OnPause(l.Pause), http("127.0.0.1:0")}
+	options := []kafkatest.Option{Traced, l.Protect, l.ChoosePartitions, kafkatest.OnKill(l.Kill), kafkatest.OnPause(l.Pause), http("127.0.0.1:0")}
 	return append(options, launch.Options(l.Cell)...)
 }
 
 // Protect is the option of a broker that keeps the run from changing what a real cluster had before.
 func (l Launch) Protect(c *server.Config) error {
 	c.Protected, c.Run = l.Protected, l.Run
+	return nil
+}
+
+// ChoosePartitions is the option of a broker for Partitions. It has to come before the user's options.
+func (l Launch) ChoosePartitions(c *server.Config) error {
+	if l.Partitions > 0 {
+		c.Broker.Partitions, c.Broker.OnDefaultPartitions, c.Broker.OnePartition = l.Partitions, l.OnChosen, l.OnePartition
+	}
 	return nil
 }
 

@@ -72,6 +72,19 @@ func (s *Stage) hits(at trial.Point) func(*wire.Request) bool {
 	}
 }
 
+// idFinder returns dependency.Run.HasID.
+func (s *Stage) idFinder() func(call []byte) bool {
+	x := s.config.Units
+	if x == nil {
+		return nil
+	}
+	return func(call []byte) bool {
+		record := &compare.Record{Value: call}
+		inputs, _ := x.Carried(record)
+		return len(inputs) > 0 || len(x.Shared(record)) > 0
+	}
+}
+
 // valuesCarry is for dependency.Run.Carries.
 func (s *Stage) valuesCarry(values [][]byte) dependency.Carries {
 	return dependency.Carries(s.carries(recordOf(values)))

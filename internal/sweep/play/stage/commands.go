@@ -13,6 +13,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/guard/confine"
 	"github.com/fencepostmq/fencepost/internal/sweep/program/logs"
 	"github.com/fencepostmq/fencepost/internal/sweep/program/process"
+	"github.com/fencepostmq/fencepost/internal/sweep/program/workdir"
 )
 
 // Commands starts the user's commands, and keeps the end of what they print.
@@ -22,10 +23,13 @@ type Commands struct {
 	status  *Status
 	config  *Config
 	machine Machine
-	gates   *confine.Run // has none unless the run is confined
+	gates   *confine.Run   // has none unless the run is confined
+	files   *workdir.Files // nil if the run works in the folder itself
 	output  process.Tail
 	log     logs.Collector // of the program alone
 	helpers []Process      // of Setup and the like, whose children live until the run ends
+
+	lacksFiles bool // the copy has failed, so Teardown would work in the user's folder
 }
 
 func newCommands(s *Status, c *Config, k *Kafka) *Commands {
@@ -34,10 +38,16 @@ func newCommands(s *Status, c *Config, k *Kafka) *Commands {
 
 func (c *Commands) prepare() {
 	if c.config.Managed {
-		dir, err := makeDir()
+		dir, err := workdir.Make()
 		c.status.Fail(err)
 		c.Variables.dir = dir
 		c.Variables.port("port", 0)
+	}
+	if _, isLocal := c.machine.(localMachine); isLocal && c.config.Project != nil {
+		var err error
+		c.files, err = c.config.Project.Open(c.config.Copy, c.Variables.dir, c.config.Tuning.directory())
+		c.status.Fail(err)
+		c.lacksFiles = err != nil
 	}
 }
 
@@ -52,13 +62,13 @@ func (c *Commands) command(args []string, instance int, own map[string]string) p
 		}
 		return c.Variables.value(name, instance)
 	})
-	return process.Command{
+	return c.files.Apply(process.Command{
 		Args: args, Dir: c.config.Dir, Env: append(c.Variables.Env(instance), values...), Tag: runTag(c.config.Name),
 		Stdout: cmp.Or[io.Writer](c.config.Stdout, &c.output), Stderr: cmp.Or[io.Writer](c.config.Stderr, &c.output),
-	}
+	})
 }
 
-// confined returns the command of Setup, Effects or Teardown.
+// confined returns the command of Setup, Effects, Teardown or Disturb.
 func (c *Commands) confined(line string) process.Command {
 	cmd := c.command(process.Shell(line), 0, nil)
 	cmd.Gate = c.gates.Commands
@@ -99,9 +109,9 @@ func (c *Commands) writeTemplates(instance int) {
 	}
 }
 
-// Disturb starts the command line of that flag, which is not confined. It returns nil if the run has failed.
+// Disturb starts the command line of that flag. It returns nil if the run has failed.
 func (c *Commands) Disturb(line string) Process {
-	return c.start(c.command(process.Shell(line), 0, nil))
+	return c.start(c.confined(line))
 }
 
 // start starts a command whose children live until the run ends. It returns nil if the run has failed.
@@ -163,7 +173,7 @@ func (c *Commands) finish(flag string, cmd process.Command, timeout time.Duratio
 const commandTimeout = 30 * time.Second
 
 func (c *Commands) tearDown() error {
-	if c.config.Teardown == "" || c.Variables.dir == "" {
+	if c.config.Teardown == "" || c.Variables.dir == "" || c.lacksFiles {
 		return nil
 	}
 	return c.finish("--teardown", c.confined(c.config.Teardown), commandTimeout)
@@ -205,14 +215,24 @@ func (c *Commands) close() {
 	for _, port := range c.Variables.ports {
 		ports.Release(port)
 	}
-	removeDir(c.Variables.dir)
+	workdir.Remove(c.Variables.dir)
+	c.files.Close()
 }
 
-// Output returns the end of what the commands have printed.
-func (c *Commands) Output() string { return c.output.String() }
+// NeedsCopy reports whether the run has to be played again, see workdir.ErrNeedsCopy.
+func (c *Commands) NeedsCopy() bool { return c.files.Err() != nil }
+
+// Output returns the end of what the commands have printed. As in Log, the paths are those of the user's folder, because the copy is soon gone.
+func (c *Commands) Output() string { return c.files.Original(c.output.String()) }
 
 // Log returns the entries that the processes of the program have printed.
-func (c *Commands) Log() logs.Log { return c.log.Log() }
+func (c *Commands) Log() logs.Log {
+	log := c.log.Log()
+	for i, entry := range log.Entries {
+		log.Entries[i].Text = c.files.Original(entry.Text)
+	}
+	return log
+}
 
 // Errorf returns an error that ends with the output of the commands.
 func (c *Commands) Errorf(format string, args ...any) error {

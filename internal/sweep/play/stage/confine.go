@@ -9,10 +9,10 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/guard/confine"
 )
 
-// confine opens the gates for the program, and for Setup, Effects and Teardown. Disturb stays free, because its job is to act on a real server.
+// confine opens the gates for the program, and for Setup, Effects, Teardown and Disturb.
 func (s *Stage) confine() {
 	c := s.config
-	if c.Policy == nil {
+	if c.Policy == nil || s.Commands.lacksFiles {
 		return
 	}
 	s.own.add(slices.Concat(s.Kafka.Server.Listeners()...)...)
@@ -21,13 +21,13 @@ func (s *Stage) confine() {
 		s.own.add(registry.Host)
 	}
 	*s.Confined = confine.Run{
-		Tag: runTag(c.Name), Dir: s.Commands.Variables.dir, Addresses: s.ownAddresses,
+		Tag: runTag(c.Name), Dir: s.Commands.Variables.dir, Files: s.Commands.files, Addresses: s.ownAddresses,
 		HasCommands: c.hasCommands(), WithoutFaults: c.WithoutFaults,
 	}
 	s.Fail(c.Policy.Open(s.Confined))
 }
 
-func (c *Config) hasCommands() bool { return c.Setup+c.Effects+c.Teardown != "" }
+func (c *Config) hasCommands() bool { return c.Setup+c.Effects+c.Teardown+c.Disturb != "" }
 
 // allow lets the run reach a proxy, and its copy.
 func (s *Stage) allow(p *Proxy) {

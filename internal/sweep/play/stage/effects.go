@@ -21,6 +21,25 @@ import (
 type Effects struct {
 	Outputs compare.Run
 	Tables  map[string][]compare.Column // by sink
+
+	LacksUnnamed bool // some unnamed outputs could not be read
+}
+
+// takeApart moves some sinks to other Effects.
+func (e *Effects) takeApart(isApart func(sink string) bool) Effects {
+	apart := Effects{Outputs: compare.Run{}, Tables: map[string][]compare.Column{}, LacksUnnamed: e.LacksUnnamed}
+	for sink, records := range e.Outputs {
+		if !isApart(sink) {
+			continue
+		}
+		apart.Outputs[sink] = records
+		if columns, isTable := e.Tables[sink]; isTable {
+			apart.Tables[sink] = columns
+		}
+		delete(e.Outputs, sink)
+		delete(e.Tables, sink)
+	}
+	return apart
 }
 
 // A source has effects: the user's command, or a dependency.
@@ -29,8 +48,9 @@ type source struct {
 	// isUnchanged reports whether nothing has happened since it was last called. It may be nil.
 	isUnchanged func() bool
 
-	last Effects // of the last read that succeeded
-	err  error   // of the last read
+	last  Effects // of the last read that succeeded
+	apart Effects // the same, see Config.IsApart
+	err   error   // of the last read
 }
 
 func (r *Reader) watch(p *Proxy) {
@@ -67,6 +87,21 @@ func (r *Reader) Tables() map[string][]compare.Column {
 	all := map[string][]compare.Column{}
 	for _, s := range r.sources {
 		maps.Copy(all, s.last.Tables)
+	}
+	return all
+}
+
+// Apart returns the effects of the last poll that Look and Tables leave out. It returns none if some could not be read.
+func (r *Reader) Apart() Effects {
+	all := Effects{Outputs: compare.Run{}, Tables: map[string][]compare.Column{}}
+	for _, s := range r.sources {
+		if s.apart.LacksUnnamed {
+			return Effects{}
+		}
+		maps.Copy(all.Tables, s.apart.Tables)
+		for sink, records := range s.apart.Outputs {
+			all.Outputs[sink] = slices.Concat(all.Outputs[sink], records) // several servers may have one route
+		}
 	}
 	return all
 }
@@ -116,6 +151,7 @@ func (r *Reader) poll(timeout time.Duration, all bool) {
 		}
 		cancel()
 		if s.err = err; err == nil {
+			s.apart = e.takeApart(r.config.IsApart)
 			r.config.Background.RemoveFrom(e.Outputs)
 			r.noteChanges(s.last.Outputs, e.Outputs)
 			s.last = e
@@ -126,6 +162,9 @@ func (r *Reader) poll(timeout time.Duration, all bool) {
 // noteChanges compares only the numbers of records, except for an aggregate, because lines may have the time of the query, or another order.
 func (r *Reader) noteChanges(before, now compare.Run) {
 	for sink, records := range now {
+		if r.config.IsUnnamed(sink) {
+			continue // a timer may write it, and the calls that name a new record count as work anyway
+		}
 		kind, name := compare.SplitSink(sink)
 		isAggregate := slices.Contains(r.config.Aggregates, name)
 		if len(records) == len(before[sink]) && (!isAggregate || slices.Equal(sortedValues(records), sortedValues(before[sink]))) {

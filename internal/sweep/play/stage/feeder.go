@@ -71,6 +71,11 @@ func (f *Feeder) Times() []float64 { return f.times }
 // IsInput reports whether a topic of this run has input.
 func (f *Feeder) IsInput(topic string) bool { return f.partitions[topic] > 0 }
 
+// HasChosenPartitions reports whether the sweep has chosen several partitions for some input topic.
+func (f *Feeder) HasChosenPartitions() bool {
+	return slices.ContainsFunc(f.kafka.ChosenTopics(), f.IsInput)
+}
+
 // createTopics creates the topics that do not exist, with the partitions that the input names, and gives each record its partition.
 func (f *Feeder) createTopics() {
 	in, needed := f.config.Input, make(map[string]int32)
@@ -90,17 +95,19 @@ func (f *Feeder) createTopics() {
 }
 
 // choosePartitions gives each record its partition. Those without a key take the partitions of their topic in turn.
+// Related ones stay together unless the user has asked for several partitions, because their producer may count on a single one.
 func (f *Feeder) choosePartitions() {
 	in := f.config.Input
+	groupsAll := in.Order != nil && in.Order.GroupsByID
 	var groups []int
-	if in.Order != nil && in.Order.GroupsByID {
+	if groupsAll || f.HasChosenPartitions() {
 		groups = in.Groups()
 	}
 	f.locations = slices.Grow(f.locations, in.Len())
 	turns := make(map[string]int32) // by topic
 	for i, r := range in.Records {
 		p := trace.Partition{Topic: naming.InRun(in.Index.Input(i).Topic, f.config.Name), Partition: r.Partition}
-		isFollower := groups != nil && groups[i] < i
+		isFollower := groups != nil && groups[i] < i && (groupsAll || f.kafka.HasChosenPartitions(p.Topic))
 		switch n := f.partitions[p.Topic]; {
 		case isFollower:
 			p = f.locations[groups[i]].Partition

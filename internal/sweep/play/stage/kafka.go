@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/fencepostmq/fencepost/internal/protect"
 	"github.com/fencepostmq/fencepost/internal/readback"
@@ -28,6 +29,7 @@ type Kafka struct {
 	run     string
 	numbers map[int32]int // of the instances, by port
 	removed int           // firings of rules that are gone
+	chosen  *sync.Map     // see HasChosenPartitions
 }
 
 func newKafka(s *Status, b Broker, run string) *Kafka {
@@ -41,6 +43,21 @@ func (k *Kafka) DeclaredTopics() (names []string) {
 		names = append(names, t.Name)
 	}
 	return names
+}
+
+// HasChosenPartitions reports whether a topic of this run has the number of Launch.Partitions, because the user has given it none.
+func (k *Kafka) HasChosenPartitions(topic string) bool {
+	_, is := k.chosen.Load(topic)
+	return is
+}
+
+// ChosenTopics returns those topics, sorted.
+func (k *Kafka) ChosenTopics() (topics []string) {
+	for topic := range k.chosen.Range {
+		topics = append(topics, topic.(string))
+	}
+	slices.Sort(topics)
+	return topics
 }
 
 // Registry returns the schemas, or nil, and reports whether the user wants them served.

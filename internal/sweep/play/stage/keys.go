@@ -4,7 +4,6 @@ import (
 	"context"
 	"slices"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
 )
 
@@ -19,24 +18,4 @@ func (p *Proxy) readKeys(ctx context.Context) ([]dependency.Table, error) {
 		}
 	}
 	return slices.DeleteFunc(tables, func(t dependency.Table) bool { return p.ignores(p.prefix + t.Name) }), err
-}
-
-// OtherKeys returns the keys that are no outputs, or nil. An error only leaves them out, because no verdict rests on them.
-func (s *Stage) OtherKeys() (keys compare.Run) {
-	for _, p := range s.Proxies {
-		if p.comparesKeys {
-			continue
-		}
-		ctx, cancel := context.WithTimeout(s.Context(), commandTimeout)
-		tables, _ := p.readKeys(ctx)
-		cancel()
-		for _, t := range tables {
-			if keys == nil {
-				keys = compare.Run{}
-			}
-			sink, _, rows := p.sinkOf(t)
-			keys[sink] = rows
-		}
-	}
-	return keys
 }

@@ -29,10 +29,12 @@ type Proxy struct {
 
 	Expiring []string // the tables of the keys of Redis that had a time to live at the last poll
 
-	comparesKeys bool   // of Redis
-	prefix       string // of the names of tables, if the program has several databases
-	ignores      func(name string) bool
-	isOrdered    bool // rows get their serial numbers
+	isRedis         bool
+	comparesRoutes  bool   // see Config.Units
+	mayBeUnreadable bool   // its keys are kept apart, so no verdict rests on them
+	prefix          string // of the names of tables, if the program has several databases
+	ignores         func(name string) bool
+	isOrdered       bool // rows get their serial numbers
 
 	serialTargets map[string]string // at the last poll, see serialTargets
 	untouched     []string          // the large tables that were not read at some poll
@@ -44,16 +46,18 @@ type Proxy struct {
 
 func (s *Stage) startProxy(server *dependency.Server) (*Proxy, error) {
 	c := s.config
-	p := &Proxy{name: server.Spec().Name, ignores: s.Outputs.ignores, isOrdered: s.Kafka.Server.Config.Ordered}
-	p.comparesKeys = server.Spec().IsRedis() && c.ComparesKeys(p.name)
-	if server.Spec().IsRedis() || slices.ContainsFunc(c.Servers, func(d *dependency.Server) bool { return d != server && d.Kind().IsDatabase() }) {
+	p := &Proxy{name: server.Spec().Name, ignores: s.Outputs.ignores, isOrdered: s.Kafka.Server.Config.Ordered, comparesRoutes: c.Units != nil}
+	if p.isRedis = server.Spec().IsRedis(); p.isRedis || slices.ContainsFunc(c.Servers, func(d *dependency.Server) bool { return d != server && d.Kind().IsDatabase() }) {
 		p.prefix = p.name + "."
 	}
+	// All tables of its keys begin with the prefix.
+	p.mayBeUnreadable = p.isRedis && c.IsApart(compare.TableSink.Named(p.prefix))
 	calls, err := server.Start(s.Context(), dependency.Run{
 		Instances:   len(s.Instances),
 		Expand:      func(url string) string { return s.Commands.Variables.Expand(url, 0) },
-		IsInputWord: c.Input.Index.HasWord,
+		IsInputWord: c.Input.Index.MayBeValue,
 		Carries:     s.valuesCarry,
+		HasID:       s.idFinder(),
 		IsOfInput:   func(values [][]byte) bool { return s.filter.isOfInput(recordOf(values)) },
 		SkipTable:   func(name string) bool { return p.ignores(p.prefix + name) },
 		HasCommands: c.hasCommands(),
@@ -206,10 +210,13 @@ func (p *Proxy) read(ctx context.Context) (Effects, error) {
 		return Effects{}, fatalError{err}
 	}
 	readTables := p.Calls.Tables
-	if p.comparesKeys {
+	if p.isRedis {
 		readTables = p.readKeys
 	}
 	tables, err := readTables(ctx)
+	if err != nil && p.mayBeUnreadable {
+		return Effects{LacksUnnamed: true}, nil
+	}
 	if err != nil {
 		return Effects{}, err
 	}
@@ -228,8 +235,16 @@ func (p *Proxy) read(ctx context.Context) (Effects, error) {
 			p.untouched = append(p.untouched, t.Name)
 		}
 	}
-	for pattern, calls := range p.Calls.Accepted() {
+	accepted := p.Calls.Accepted()
+	e.LacksUnnamed = p.Kind == dependency.HTTP && accepted == nil
+	for pattern, calls := range accepted {
 		sink := compare.CallsSink.Named(pattern)
+		if p.comparesRoutes && p.ignores(pattern) {
+			continue
+		}
+		if p.comparesRoutes {
+			e.Outputs[sink] = nil // a report lists the routes whose calls have no id
+		}
 		for _, call := range calls {
 			e.Outputs[sink] = append(e.Outputs[sink], compare.Record{Value: []byte(call)})
 		}

@@ -9,6 +9,7 @@ import (
 	"errors"
 	"io"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
@@ -18,6 +19,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/program/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/program/process"
+	"github.com/fencepostmq/fencepost/internal/sweep/program/workdir"
 )
 
 // A Config says what a stage runs. The command lines are for a shell.
@@ -38,9 +40,9 @@ type Config struct {
 	Habits      map[string]pace.Habits // by process; nil unless readiness goes by them
 	Patience    time.Duration          // how long a silent process may take to become ready
 
-	Setup, Teardown, Effects, Signal string
-	Templates                        []spec.Template
-	NumbersInstances                 bool // {instance} is replaced
+	Setup, Teardown, Effects, Disturb, Signal string
+	Templates                                 []spec.Template
+	NumbersInstances                          bool // {instance} is replaced
 
 	Input      *spec.Input
 	Aggregates []string // the user's names of the sinks that hold updates
@@ -48,16 +50,21 @@ type Config struct {
 	Polls      map[string][]string // by dependency, the shapes of calls that are no work
 	Background *compare.Background // may be nil
 
-	ComparesKeys func(dependency string) bool // of Redis
-	KeepsActs    bool                         // see trace.KeepActs
-	ThinsCalls   bool                         // see dependency.Run
-	OtherIDs     bool                         // the sequences of databases are raised
-	SharesTopic  bool                         // with other runs, if the cluster is a real one
+	Units     *compare.Index         // the records or requests whose ids make the calls of a route outputs; nil if only --calls names routes
+	IsUnnamed func(sink string) bool // see spec.Spec.IsUnnamed
+	IsApart   func(sink string) bool // the run keeps it in recording.Unnamed
+
+	KeepsActs   bool // see trace.KeepActs
+	ThinsCalls  bool // see dependency.Run
+	OtherIDs    bool // the sequences of databases are raised
+	SharesTopic bool // with other runs, if the cluster is a real one
 
 	Startup        time.Duration // how long the program takes to start, if that is known
 	Timeout        time.Duration // of Setup and Teardown
 	Stdout, Stderr io.Writer     // of all commands; nil to keep only their end
 
+	Project       *workdir.Project // nil if the commands work in Dir itself
+	Copy          workdir.Need
 	Policy        *confine.Policy // may be nil
 	WithoutFaults bool            // see confine.Run
 
@@ -91,18 +98,21 @@ var errCompaction = errors.New("a sweep compares all records that the program wr
 // Open starts the broker and the proxies, and runs Setup. The caller has to close the stage unless it is nil, also if it has an error.
 func Open(ctx context.Context, c *Config) (*Stage, error) {
 	s := &Stage{Status: newStatus(ctx), config: c}
-	s.alarm = func() error { return cmp.Or(c.bypassError(), c.Launch.Protected.Err()) }
+	s.alarm = func() error { return cmp.Or(c.bypassError(), c.Launch.Protected.Err(), s.Commands.files.Err()) }
 	s.addInstances()
 	l := c.Launch
 	if l.Run = c.Name; process.ErrCannotSupervise == nil {
 		l.Kill, l.Pause = s.Target.Kill, s.Target.pauseFor
 	}
+	chosen := new(sync.Map)
+	l.OnChosen = func(topic string) { chosen.Store(topic, true) }
 	broker, err := c.Start(l)
 	if err != nil {
 		s.cancel()
 		return nil, err
 	}
 	s.Kafka = newKafka(s.Status, broker, c.Name)
+	s.Kafka.chosen = chosen
 	s.Kafka.tellApart(s.Instances)
 	s.filter.background = c.Background
 	if c.KeepsActs {

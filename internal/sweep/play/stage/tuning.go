@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/sweep/program/workdir"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
@@ -57,7 +58,7 @@ type Tuning struct {
 // NewTuning returns a Tuning, which the caller has to close. Only for many starts does it pay to extract a jar, and to let the first start
 // of each process write an archive.
 func NewTuning(hasManyStarts bool) (*Tuning, error) {
-	dir, err := makeDir()
+	dir, err := workdir.Make()
 	if err != nil {
 		return nil, err
 	}
@@ -70,8 +71,16 @@ func NewTuning(hasManyStarts bool) (*Tuning, error) {
 // Close removes the archives and the extracted jars.
 func (t *Tuning) Close() {
 	if t != nil {
-		removeDir(t.dir)
+		workdir.Remove(t.dir)
 	}
+}
+
+// directory returns where starts write their archives and caches, or "".
+func (t *Tuning) directory() string {
+	if t == nil {
+		return ""
+	}
+	return t.dir
 }
 
 // Retreat gives up the settings with which a JVM may have failed. It returns them, or "" if no JVM has failed.

@@ -98,7 +98,7 @@ func (c *Caller) prepare(i int) (*Call, error) {
 	m.target = c.resolve(t.url, strings.TrimSpace(rawURL), m.header("Host"))
 	c.addSecrets(&m, t.secrets, value)
 	if err := m.target.check(); err != nil {
-		return nil, errors.New(c.mask(err.Error()))
+		return nil, errors.New(text.NewRedactor(c.Secrets()...).RedactSentences(err.Error()))
 	}
 	return c.newCall(i, m), nil
 }

@@ -45,8 +45,8 @@ func (u *Usual) mayHave(s shape) bool { return u.shapes[s] || u.full[s.level] }
 
 // A Quote is what is new in a log after a fault.
 type Quote struct {
-	Lines   []string `json:"lines"`   // that say most, for a terminal
-	Entries []Entry  `json:"entries"` // whole, in their order
+	Lines   []string `json:"lines" text:"user"`   // that say most, for a terminal
+	Entries []Entry  `json:"entries" text:"user"` // whole, in their order
 }
 
 // A Focus says which entries explain a finding.

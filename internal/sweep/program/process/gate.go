@@ -5,12 +5,12 @@ import (
 	"net/netip"
 )
 
-// A Destination is what a process asks to connect to, or to change. One field is set.
+// A Destination is what a process asks to connect to, or to change. One of its first three fields is set, unless it is unreadable.
 type Destination struct {
 	Address    netip.AddrPort // of TCP
 	Socket     string         // the path of a unix socket
-	File       string         // one of the gate's files, which the process wants to open for writing, replace or remove
-	Unreadable string         // why the address is not known, as a clause
+	File       string         // an absolute path without links, which the process wants to create, write, alter or remove
+	Unreadable string         // why the address or the path is not known, as a clause
 }
 
 // IsServer reports whether the destination is a known address.

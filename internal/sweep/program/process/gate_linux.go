@@ -10,14 +10,15 @@ import (
 	"runtime"
 	"sync"
 
+	"github.com/fencepostmq/fencepost/internal/lists"
 	"golang.org/x/sys/unix"
 )
 
-// A Gate decides each connection of some programs and their descendants, before the kernel makes it. They inherit a seccomp filter
-// from the thread that starts them. It is no sandbox: another thread of a program could change the address after the decision.
+// A Gate decides each connection of some programs and their descendants, and each change of a file, before the kernel makes it.
+// They inherit a seccomp filter from the thread that starts them.
+// It is no sandbox: another thread of a program could change the address or the path after the decision.
 type Gate struct {
 	tag      string
-	files    guardedFiles
 	allows   func(*Gate, Destination) bool
 	onThread chan func()
 	leaders  sync.Map // the pids of the programs
@@ -25,11 +26,11 @@ type Gate struct {
 }
 
 // OpenGate returns a gate for Command.Gate. tag is Command.Tag. allows is called concurrently, for TCP and unix sockets,
-// and for each attempt to change one of the files. Only with files does the gate stop calls other than connect.
-func OpenGate(tag string, files []string, allows func(*Gate, Destination) bool) (*Gate, error) {
-	g, opened := &Gate{tag: tag, files: guardFiles(files), allows: allows, onThread: make(chan func())}, make(chan error)
+// and for each attempt to change a file.
+func OpenGate(tag string, allows func(*Gate, Destination) bool) (*Gate, error) {
+	g, opened := &Gate{tag: tag, allows: allows, onThread: make(chan func())}, make(chan error)
 	goOnOwnThread(func() {
-		l, err := installFilter(len(files) > 0)
+		l, err := installFilter()
 		if err != nil {
 			opened <- err
 			return
@@ -46,6 +47,7 @@ func OpenGate(tag string, files []string, allows func(*Gate, Destination) bool) 
 	if err := <-opened; err != nil {
 		return nil, err
 	}
+	adoptOrphans()
 	return g, nil
 }
 
@@ -86,24 +88,26 @@ func (g *Gate) serve(l listener, thread int) {
 			return
 		}
 		deciding.Go(func() {
-			to, isChecked := g.destinationOf(c)
+			all := c.destinations()
 			if l.isWaiting(c) { // otherwise the process was killed, and could not be read
-				l.respond(c, !isChecked || g.allows(g, to))
+				l.respond(c, lists.Every(all, func(to Destination) bool { return g.allows(g, to) }))
 			}
 		})
 	}
 }
 
-// destinationOf returns what a call aims at. isChecked is false if the gate does not decide about that.
-func (g *Gate) destinationOf(c *stoppedCall) (to Destination, isChecked bool) {
+// destinations returns what a call aims at, as far as a gate decides about that.
+func (c *stoppedCall) destinations() []Destination {
 	if c.architecture != architecture {
-		return Destination{Unreadable: "the process is not built for " + runtime.GOARCH}, true
+		return []Destination{{Unreadable: "the process is not built for " + runtime.GOARCH}}
 	}
-	if c.isConnect() {
-		return c.server()
+	if !c.isConnect() {
+		return c.changedFiles()
 	}
-	file := g.files.changedBy(c)
-	return Destination{File: file}, file != ""
+	if to, isChecked := c.server(); isChecked {
+		return []Destination{to}
+	}
+	return nil
 }
 
 func (g *Gate) call(f func() error) error {
@@ -117,18 +121,22 @@ func (g *Gate) start(cmd *exec.Cmd) error {
 	if g == nil {
 		return cmd.Start()
 	}
+	awaited.starting.RLock()
+	defer awaited.starting.RUnlock()
 	err := g.call(cmd.Start)
 	if err == nil {
+		awaited.pids.Store(cmd.Process.Pid, true)
 		g.leaders.Store(cmd.Process.Pid, true)
 	}
 	return err
 }
 
-// Close ends a gate that is not nil. A descendant that outlives it can no longer connect to anything, nor write files if the gate had some.
+// Close ends a gate that is not nil. A descendant that outlives it can no longer connect to anything, nor open a file for writing.
 func (g *Gate) Close() {
 	if g != nil {
 		close(g.onThread)
 		g.serving.Wait()
+		leaveOrphans()
 	}
 }
 
@@ -138,7 +146,7 @@ func ProbeGate() error {
 		return errors.New("kernel.yama.ptrace_scope forbids reading an address from a child process")
 	}
 	const nowhere = "/dev/null/socket"
-	g, err := OpenGate("", nil, func(_ *Gate, to Destination) bool { return to.Socket == nowhere })
+	g, err := OpenGate("", func(_ *Gate, to Destination) bool { return to.Socket == nowhere })
 	if err != nil {
 		return err
 	}

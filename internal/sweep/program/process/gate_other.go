@@ -7,14 +7,14 @@ import (
 	"os/exec"
 )
 
-// A Gate decides the connections of programs. Only Linux has one.
+// A Gate decides the connections of programs, and their changes of files. Only Linux has one.
 type Gate struct{}
 
 // ProbeGate returns why this system has no gate.
 func ProbeGate() error { return errors.New("that needs Linux") }
 
 // OpenGate fails.
-func OpenGate(string, []string, func(*Gate, Destination) bool) (*Gate, error) {
+func OpenGate(string, func(*Gate, Destination) bool) (*Gate, error) {
 	return nil, ProbeGate()
 }
 
@@ -29,5 +29,7 @@ func SocketExists(string) bool { return false }
 
 // ServerName returns "".
 func ServerName(Destination) string { return "" }
+
+func forgetChild(int) {}
 
 func (*Gate) start(cmd *exec.Cmd) error { return cmd.Start() }

@@ -51,6 +51,12 @@ func listenersAt(to Destination) (inodes []string) {
 	if !to.Address.IsValid() {
 		return unixListenersAt(to.Socket)
 	}
+	switch to.Address.Addr() { // Linux takes these for loopback
+	case netip.IPv4Unspecified():
+		to.Address = netip.AddrPortFrom(netip.AddrFrom4([4]byte{127, 0, 0, 1}), to.Address.Port())
+	case netip.IPv6Unspecified():
+		to.Address = netip.AddrPortFrom(netip.IPv6Loopback(), to.Address.Port())
+	}
 	for _, c := range readTCPSockets() {
 		if !c.listens || c.local.Port() != to.Address.Port() {
 			continue

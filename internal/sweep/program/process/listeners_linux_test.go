@@ -5,10 +5,25 @@ package process
 import (
 	"fmt"
 	"net"
+	"net/netip"
 	"os"
 	"path/filepath"
 	"testing"
 )
+
+func TestListenerAtUnspecifiedAddress(t *testing.T) {
+	for _, address := range []string{":0", "127.0.0.1:0"} {
+		l, err := net.Listen("tcp", address)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer l.Close()
+		to := netip.AddrPortFrom(netip.IPv4Unspecified(), netip.MustParseAddrPort(l.Addr().String()).Port())
+		if listenersAt(Destination{Address: to}) == nil {
+			t.Errorf("%s does not lead to %s", to, l.Addr())
+		}
+	}
+}
 
 func TestUnixListeners(t *testing.T) {
 	dir := t.TempDir()

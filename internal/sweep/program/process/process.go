@@ -35,7 +35,7 @@ type Command struct {
 	// if this process dies before it calls EndTagged.
 	Tag string
 
-	Gate *Gate // decides its connections; may be nil
+	Gate *Gate // decides its connections and its changes of files; may be nil
 }
 
 // A StartError reports that a program cannot be started.
@@ -126,6 +126,7 @@ const forgetInterval = 100 * time.Millisecond
 
 func (g *Group) wait(cmd *exec.Cmd) {
 	cmd.Wait() //nolint:errcheck // the state has the exit code
+	forgetChild(cmd.Process.Pid)
 	g.code, g.usage = exitCodeOf(cmd.ProcessState), usageOf(cmd.ProcessState)
 	close(g.exited)
 	poll(g.ended, forgetInterval, g.tree.forgetIfEmpty)

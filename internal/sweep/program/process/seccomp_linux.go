@@ -36,36 +36,49 @@ const (
 var (
 	stopCall  = unix.SockFilter{Code: unix.BPF_RET, K: unix.SECCOMP_RET_USER_NOTIF}
 	allowCall = unix.SockFilter{Code: unix.BPF_RET, K: unix.SECCOMP_RET_ALLOW}
+	denyCall  = unix.SockFilter{Code: unix.BPF_RET, K: unix.SECCOMP_RET_ERRNO | uint32(unix.ENOSYS)}
 )
 
-// newFilter stops each connect, and all calls of another architecture, whose numbers differ.
-// It does not see a connection that is opened with io_uring, or by a send with TCP Fast Open.
-func newFilter(guardsFiles bool) []unix.SockFilter {
+// newFilter stops each connect, each call that may change a file, and all calls of another architecture, whose numbers differ.
+// It does not see a connection that is opened by a send with TCP Fast Open.
+func newFilter() []unix.SockFilter {
 	filter := []unix.SockFilter{
 		{Code: load, K: architectureAt}, {Code: jumpIfEqual, K: architecture, Jt: 1}, stopCall,
 		{Code: load, K: numberAt}, {Code: jumpIfEqual, K: unix.SYS_CONNECT, Jf: 1}, stopCall,
+		// A filter sees neither the calls in a ring nor the flags of openat2. Programs do without both, as on an older kernel.
+		{Code: jumpIfEqual, K: unix.SYS_IO_URING_SETUP, Jf: 1}, denyCall,
+		{Code: jumpIfEqual, K: unix.SYS_OPENAT2, Jf: 1}, denyCall,
 	}
-	if guardsFiles {
-		for _, call := range fileCalls {
-			filter = append(filter, call.filter()...)
-		}
+	for _, call := range fileCalls {
+		filter = append(filter, call.filter()...)
 	}
 	return append(filter, allowCall)
 }
 
+// restartBeforeReceive is SECCOMP_FILTER_FLAG_RESTART_BEFORE_RECV, which package unix lacks.
+const restartBeforeReceive = 1 << 6
+
+// againstSignals are the flags with which a signal does not make a stopped call fail with EINTR, the best first.
+// WAIT_KILLABLE_RECV, of Linux 5.19, covers only the time after the gate has received the call.
+var againstSignals = []uintptr{unix.SECCOMP_FILTER_FLAG_WAIT_KILLABLE_RECV | restartBeforeReceive, unix.SECCOMP_FILTER_FLAG_WAIT_KILLABLE_RECV, 0}
+
 // installFilter applies to this thread and to its later children.
-func installFilter(guardsFiles bool) (listener, error) {
+func installFilter() (listener, error) {
 	if architecture == 0 {
 		return 0, errors.New("that needs amd64 or arm64")
 	}
-	filter := newFilter(guardsFiles)
+	filter := newFilter()
 	program := &unix.SockFprog{Len: uint16(len(filter)), Filter: &filter[0]}
 	_ = unix.Prctl(unix.PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) // without it, the next call fails
 	// Without SPEC_ALLOW, Linux before 5.16 slows a filtered program down.
 	const flags = unix.SECCOMP_FILTER_FLAG_NEW_LISTENER | unix.SECCOMP_FILTER_FLAG_SPEC_ALLOW
-	fd, _, errno := unix.Syscall(unix.SYS_SECCOMP, unix.SECCOMP_SET_MODE_FILTER, flags|unix.SECCOMP_FILTER_FLAG_WAIT_KILLABLE_RECV, uintptr(unsafe.Pointer(program)))
-	if errno == unix.EINVAL { // before Linux 5.19
-		fd, _, errno = unix.Syscall(unix.SYS_SECCOMP, unix.SECCOMP_SET_MODE_FILTER, flags, uintptr(unsafe.Pointer(program)))
+	var fd uintptr
+	var errno unix.Errno
+	for _, further := range againstSignals {
+		fd, _, errno = unix.Syscall(unix.SYS_SECCOMP, unix.SECCOMP_SET_MODE_FILTER, flags|further, uintptr(unsafe.Pointer(program)))
+		if errno != unix.EINVAL {
+			break
+		}
 	}
 	switch errno {
 	case 0:
@@ -142,17 +155,30 @@ func (c *stoppedCall) read(address uint64, b []byte) error {
 	return err
 }
 
+func whyUnreadable(err error) string {
+	return fmt.Sprintf("the memory of the process cannot be read (%v), as with a process that is not dumpable", err)
+}
+
+// socketPathAt is the position of the path in struct sockaddr_un.
+const socketPathAt = 2
+
+// readAddress returns the struct sockaddr of a connect or a bind, with zeros after it.
+func (c *stoppedCall) readAddress() ([]byte, error) {
+	b := make([]byte, unix.SizeofSockaddrAny)
+	return b, c.read(c.args[1], b[:min(uint32(c.args[2]), unix.SizeofSockaddrUnix)])
+}
+
 // server returns the address of a connect. isChecked is false for UDP, netlink and the like.
 func (c *stoppedCall) server() (to Destination, isChecked bool) {
-	var b [unix.SizeofSockaddrAny]byte
-	if err := c.read(c.args[1], b[:min(uint32(c.args[2]), unix.SizeofSockaddrUnix)]); err != nil {
-		return Destination{Unreadable: fmt.Sprintf("the memory of the process cannot be read (%v), as with a daemon or a process that is not dumpable", err)}, true
+	b, err := c.readAddress()
+	if err != nil {
+		return Destination{Unreadable: whyUnreadable(err)}, true
 	}
-	const pathAt, portAt, ip4At, ip6At = 2, 2, 4, 8 // in the structs sockaddr_*
+	const portAt, ip4At, ip6At = 2, 4, 8 // in the structs sockaddr_*
 	var ip netip.Addr
-	switch binary.NativeEndian.Uint16(b[:]) {
+	switch binary.NativeEndian.Uint16(b) {
 	case unix.AF_UNIX:
-		return Destination{Socket: c.socketPath(b[pathAt:])}, true
+		return Destination{Socket: c.socketPath(b[socketPathAt:])}, true
 	case unix.AF_INET:
 		ip = netip.AddrFrom4([4]byte(b[ip4At:]))
 	case unix.AF_INET6:

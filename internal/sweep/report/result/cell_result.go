@@ -33,9 +33,9 @@ type CellResult struct {
 	Report      string        `json:"report"`
 	Note        string        `json:"note,omitempty"`
 	Problems    []Problem     `json:"problems,omitempty"`
-	Events      []trace.Event `json:"events,omitempty"`       // around the fault
-	Output      string        `json:"output"`                 // the end of what the program printed
-	FirstOutput string        `json:"first_output,omitempty"` // the same of its first process, which met the fault
+	Events      []trace.Event `json:"events,omitempty"`                   // around the fault
+	Output      string        `json:"output" text:"user"`                 // the end of what the program printed
+	FirstOutput string        `json:"first_output,omitempty" text:"user"` // the same of its first process, which met the fault
 
 	verdict    string               // the beginning of Report, before the problems
 	policy     Policy               // see Policy.inCell
@@ -45,7 +45,6 @@ type CellResult struct {
 	compared   bool                 // the outcome is that of the comparison
 	hasAdvice  bool                 // see HasAdvice
 	addedFault string               // see Recording.AddedFault
-	bugsOfRuns []Bug                // the bugs of each run
 	notes      []note.Note          // for the result of the sweep
 	untried    []trial.Untried      // the same
 	tooShort   *ended.TooShort      // nil unless its fault has ended before the client's timeout
@@ -71,7 +70,6 @@ func Judge(r *recording.Recording, b *baseline.Baseline, policy Policy) CellResu
 	c.conclude(v.Problems, policy.inCell(r.Cell, &b.Profile, rules.IsLenient))
 	c.findHandlers(r, b)
 	c.quoteLog(r, b)
-	c.bugsOfRuns = c.bugs()
 	return c
 }
 

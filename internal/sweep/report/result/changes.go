@@ -38,15 +38,14 @@ type Status string
 
 // The statuses, in the order of a report.
 const (
-	BugNew      Status = "new"
-	Unconfirmed Status = "not confirmed" // it is new, but only one run has shown it
-	StillThere  Status = "still there"
-	NotTried    Status = "not tried"
-	BugGone     Status = "gone"
-	NewAllowed  Status = "new, but allowed"
+	BugNew     Status = "new"
+	StillThere Status = "still there"
+	NotTried   Status = "not tried"
+	BugGone    Status = "gone"
+	NewAllowed Status = "new, but allowed"
 )
 
-var statuses = []Status{BugNew, Unconfirmed, StillThere, NotTried, BugGone, NewAllowed}
+var statuses = []Status{BugNew, StillThere, NotTried, BugGone, NewAllowed}
 
 // Count returns how many findings have a status.
 func (c *Changes) Count(s Status) int {
@@ -84,15 +83,6 @@ func CellsWithBugs(earlier *Result) (names []string) {
 	return names
 }
 
-// isConfirmed reports whether two runs have shown a bug.
-func isConfirmed(b Bug, cells []CellResult) bool {
-	runs := 0
-	for _, c := range cells {
-		runs += len(slices.DeleteFunc(slices.Clone(c.bugsOfRuns), func(other Bug) bool { return other != b }))
-	}
-	return runs >= 2
-}
-
 // maxWitnesses is the number of cells that run again for a bug that seems gone.
 const maxWitnesses = 3
 
@@ -111,17 +101,12 @@ func witnesses(b Bug, showed []string, cells []CellResult, plan []string) (index
 	return indexes
 }
 
-// ToRunAgain returns the indexes of the cells that have to run once more before a bug is called gone or new.
+// ToRunAgain returns the indexes of the cells that have to run once more before a bug is called gone.
 func ToRunAgain(earlier *Result, cells []CellResult, plan []string) (indexes []int) {
 	before, now := tallyOf(earlier.Cells, (*Problem).IsBug), tallyOf(cells, (*Problem).IsBug)
 	for _, b := range before.order {
 		if all := witnesses(b, before.cells[b], cells, plan); !now.has(b) {
 			indexes = append(indexes, all[:min(len(all), maxWitnesses)]...)
-		}
-	}
-	for _, b := range now.order {
-		if !before.has(b) && !isConfirmed(b, cells) {
-			indexes = append(indexes, slices.IndexFunc(cells, func(c CellResult) bool { return c.Name() == now.cells[b][0] }))
 		}
 	}
 	slices.Sort(indexes)
@@ -137,7 +122,6 @@ func (r *Result) compares(sink string) bool {
 // isEnded says that all chosen cells have run.
 func (r *Result) CompareWith(earlier *Result, file string, plan []string, isEnded bool) {
 	r.Changes = r.changesSince(earlier, file, plan, isEnded)
-	excuseUnconfirmed(r.Cells, r.Changes)
 }
 
 func (r *Result) changesSince(earlier *Result, file string, plan []string, isEnded bool) *Changes {
@@ -156,8 +140,6 @@ func (r *Result) changesSince(earlier *Result, file string, plan []string, isEnd
 			continue
 		case !now.has(b):
 			change.Status = NewAllowed
-		case isEnded && !isConfirmed(b, r.Cells):
-			change.Status = Unconfirmed
 		}
 		c.Bugs = append(c.Bugs, change)
 	}

@@ -68,7 +68,7 @@ func (c *Changes) group(r *Result) {
 	past := pastFindings(c.earlier)
 	for i := range r.Findings {
 		f := &r.Findings[i]
-		changed := c.summary(f.bugs(), BugNew, StillThere, Unconfirmed)
+		changed := c.summary(f.bugs(), BugNew, StillThere)
 		if !f.IsBug() || changed.Status == "" {
 			continue
 		}

@@ -1,6 +1,8 @@
 package result
 
 import (
+	"bytes"
+	"encoding/json"
 	"fmt"
 	"slices"
 	"testing"
@@ -38,6 +40,21 @@ func twice(c CellResult) CellResult {
 	return c
 }
 
+func TestUnconfirmedBugOfEarlierRelease(t *testing.T) {
+	saved, err := json.Marshal(sweepOf(killed(cell.Lost)))
+	if err != nil {
+		t.Fatal(err)
+	}
+	var earlier Result
+	if err := json.Unmarshal(bytes.ReplaceAll(saved, []byte(`"breaks":true`), []byte(`"breaks":false,"unconfirmed":true`)), &earlier); err != nil {
+		t.Fatal(err)
+	}
+	earlier.migrate()
+	if r := sweepAfter(&earlier, killed(cell.Lost)); !r.Passed() || r.Changes.Count(StillThere) != 1 {
+		t.Errorf("got %+v, want a bug that is still there", r.Changes)
+	}
+}
+
 func TestToRunAgain(t *testing.T) {
 	earlier := sweepOf(killed(cell.Lost), runOf(cell.Fatal, cell.First))
 	if got := CellsWithBugs(earlier); !slices.Equal(got, namesOf(earlier.Cells[:1])) {
@@ -50,8 +67,7 @@ func TestToRunAgain(t *testing.T) {
 		"the same bug":                         {[]CellResult{killed(cell.Lost), runOf(cell.Fatal, cell.First)}, nil},
 		"the bug seems gone":                   {[]CellResult{runOf(cell.Kill, "last"), killed(), runOf(cell.Fatal, cell.First)}, []int{1}},
 		"its cell is gone, so others stand in": {[]CellResult{runOf(cell.Fatal, cell.First), runOf(cell.Kill, "last")}, []int{1}},
-		"a new bug that one run has shown":     {[]CellResult{killed(cell.Lost), runOf(cell.Fatal, cell.First, cell.Lost)}, []int{1}},
-		"a new bug that two runs have shown":   {[]CellResult{killed(cell.Lost), twice(runOf(cell.Fatal, cell.First, cell.Lost))}, nil},
+		"a new bug":                            {[]CellResult{killed(cell.Lost), runOf(cell.Fatal, cell.First, cell.Lost)}, nil},
 	} {
 		if got := ToRunAgain(earlier, c.cells, namesOf(c.cells)); !slices.Equal(got, c.want) {
 			t.Errorf("%s: got %v, want %v", name, got, c.want)
@@ -69,7 +85,7 @@ func TestChangedFindings(t *testing.T) {
 		"gone":          {[]CellResult{killed(cell.Lost)}, []CellResult{killed()}, "gone [] [];"},
 		"not reached":   {[]CellResult{killed(cell.Lost)}, []CellResult{notReachedRun()}, "not tried [] [];"},
 		"new":           {[]CellResult{killed()}, []CellResult{twice(killed(cell.Lost))}, "new [] [];"},
-		"new, but once": {[]CellResult{killed()}, []CellResult{killed(cell.Lost)}, "not confirmed [] [];"},
+		"new, but once": {[]CellResult{killed()}, []CellResult{killed(cell.Lost)}, "new [] [];"},
 		"fixed in one of its cells": {
 			[]CellResult{killed(cell.Lost), last(cell.Lost), crashed()}, []CellResult{killed(cell.Lost), last(), crashed()}, "still there [produce/before/kill/last] [];",
 		},

@@ -30,7 +30,7 @@ func isHandedOver(r *recording.Recording) bool {
 // mayBeMemory reports whether state that was only in memory can explain a problem.
 func mayBeMemory(p *judge.Problem) bool {
 	harm := harmOf(p)
-	return p.IsWrong && p.Finding != nil && p.Mistake.MayBeMemory() && (harm == cell.Lost || harm == cell.WrongValue)
+	return p.IsWrong && !p.IsApart && p.Finding != nil && p.Mistake.MayBeMemory() && (harm == cell.Lost || harm == cell.WrongValue)
 }
 
 // NeedsIdleRestarts reports whether a run with play.IdleRestarts may explain a bug that fails the sweep.
@@ -96,7 +96,7 @@ func ShrinksOf(cells []CellResult, trials []trial.Trial, b *baseline.Baseline) (
 		}
 		for _, m := range f.members {
 			i := slices.IndexFunc(trials, func(t trial.Trial) bool { return t.Name() == m.cell.Name() })
-			if i < 0 || m.Finding == nil || m.Mistake != f.Mistake {
+			if i < 0 || m.Finding == nil || m.IsApart || m.Mistake != f.Mistake {
 				continue
 			}
 			if t, ok := faults.AloneAt(trials[i], cmp.Or(m.cell.aimed, m.Record), b); ok {

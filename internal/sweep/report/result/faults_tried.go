@@ -8,7 +8,6 @@ import (
 	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare/phrase"
-	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
 	"github.com/fencepostmq/fencepost/internal/sweep/faults"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
@@ -120,18 +119,15 @@ func unseen(b *baseline.Baseline) (left []trial.Untried) {
 		}
 	}
 	seesRows := b.Spec.Effects != "" || len(b.Survey.Tables) > 0
-	if b.Program.KeepsRunning() && !seesRows && len(b.Spec.Calls) == 0 {
+	if b.Program.KeepsRunning() && !seesRows && len(b.Spec.Calls) == 0 && len(b.InDoubt()) == 0 {
 		left = append(left, trial.Untried{What: "effects outside Kafka", Flag: "--dependency or --effects"})
 	}
 	if b.Program == spec.Application && !seesRows {
 		left = append(left, trial.Untried{What: "a database in memory, such as H2", Why: "each kill empties it; see fencepost docs databases#h2"})
 	}
 	for _, d := range b.Spec.DependencySpecs {
-		switch {
-		case b.Program == spec.Ends:
+		if b.Program == spec.Ends {
 			left = append(left, trial.Untried{What: "faults at " + d.Name, Flag: "--service"})
-		case d.Kind() == dependency.HTTP && len(b.Spec.Calls) == 0:
-			left = append(left, trial.Untried{What: "the requests to " + d.Name + " as effects", Flag: "--calls"})
 		}
 	}
 	if b.Program == spec.Ends && b.Profile.Brokers <= 1 && b.Profile.Produces+b.Profile.Commits > 0 && !b.Profile.Upstream {

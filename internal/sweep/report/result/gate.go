@@ -13,7 +13,7 @@ import (
 
 // This file is the gate: it decides whether a sweep is FAILED, UNDECIDED or PASSED, from the problems and notes of its runs and from
 // the user's Policy. The judge has said what is wrong, and nothing here changes that.
-// No other file assigns Breaks, IsOpen, Known, Unconfirmed or Forbidden.
+// No other file assigns Breaks, IsOpen, Known or Forbidden.
 
 // A State is the result of a sweep in one word.
 type State = verdict.Result
@@ -107,6 +107,7 @@ var setAside = []cell.Outcome{cell.Blocked, cell.Moved, cell.GivenUp}
 // subjectOf returns what the values of --allow and --forbid are matched against.
 func (c *CellResult) subjectOf(p *Problem, state State) subject {
 	s := subject{cell: c.Cell, name: p.Outcome, wentWrong: state != Passed || slices.Contains(setAside, p.Outcome), isUnproven: p.Doubt != ""}
+	s.place, s.isUnnamed = p.Sink, c.asksForName(p)
 	if p.Unproven != "" && faults.Of(c.Cell).Unproven != "" {
 		s.wentWrong = false // --forbid lag says that the order can happen, and not that the doubtful damage is real
 	}
@@ -130,20 +131,6 @@ func (c *CellResult) subjectOf(p *Problem, state State) subject {
 func (r *SingleResult) SetProblems(problems []judge.Problem) {
 	for _, p := range problems {
 		r.Problems = append(r.Problems, Problem{Problem: p, Breaks: p.IsWrong})
-	}
-}
-
-// excuseUnconfirmed excuses the new bugs of a sweep that only one run has shown, because an earlier sweep may have missed them by chance.
-func excuseUnconfirmed(cells []CellResult, changes *Changes) {
-	for i := range cells {
-		c := &cells[i]
-		for j := range c.Problems {
-			p := &c.Problems[j]
-			if p.Breaks && slices.ContainsFunc(changes.Bugs, func(b Change) bool { return b.Status == Unconfirmed && b.Bug == bugOf(*p, c.Cell) }) {
-				p.Breaks, p.Unconfirmed = false, true
-			}
-		}
-		c.setOutcome()
 	}
 }
 
@@ -189,14 +176,13 @@ func (c *CoveredCell) countLike(run *CellResult) { c.Outcome, c.Breaks = run.Out
 func (f *Finding) countWith(p *Problem) {
 	f.Breaks = f.Breaks || p.Breaks
 	f.Known = !f.Breaks && (f.Known || p.Known)
-	f.Unconfirmed = !f.Breaks && !f.Known && f.Unconfirmed
 	f.IsOpen = f.IsOpen || p.IsOpen
 }
 
 // AddNotes adds notes that belong to no cell.
 func (r *Result) AddNotes(policy Policy, all ...note.Note) {
 	for _, n := range all {
-		r.addNote(n, subject{name: cell.Outcome(n.Name)}, policy)
+		r.addNote(n, subject{name: cell.Outcome(n.Name), place: n.Dependency}, policy)
 	}
 }
 

@@ -22,7 +22,7 @@ import (
 func policyOf(t *testing.T, flags string) (policy Policy) {
 	words := strings.Fields(flags)
 	for i := 0; i < len(words); i += 2 {
-		s, err := ended.ParseSelector(words[i+1], slices.Concat(cell.OutcomeNames(), note.Names, []string{string(cell.Unproven)}))
+		s, err := ended.ParseWithPlace(words[i+1], slices.Concat(cell.OutcomeNames(), note.Names, []string{string(cell.Unproven)}))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -113,6 +113,78 @@ func TestState(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestAnswerNamesOnlyWhatWasAsked(t *testing.T) {
+	doubtIn := func(fault, sink string) shown {
+		return shown{fault: fault, problems: []judge.Problem{{Outcome: cell.Undecided, Sink: sink}}}
+	}
+	unprovenIn := func(fault, sink string) shown {
+		return shown{fault: fault, problems: []judge.Problem{{Outcome: cell.Duplicated, IsWrong: true, Sink: sink, Unproven: "a timer may write it"}}}
+	}
+	doubledCall := func(fault, route string) shown {
+		s := unprovenIn(fault, route)
+		s.problems[0].Naming = judge.Naming{Ignore: route, Calls: route}
+		return s
+	}
+	t.Run("--calls keeps the other routes", func(t *testing.T) {
+		problem := Problem{Problem: doubledCall(cell.Kill, "POST /risk").problems[0], IsOpen: true}
+		r := Result{
+			Compared: []compare.Sink{{Name: compare.CallsSink.Named("POST /charges")}, {Name: compare.CallsSink.Named("POST /risk")}, {Name: "invoices"}},
+			Cells:    []CellResult{{Cell: cell.New("fetch", cell.After, cell.Kill, cell.First, ""), Problems: []Problem{problem}, IsOpen: true}},
+		}
+		if q := r.question(); q == nil || q.Forbid != "--calls 'POST /risk' --calls 'POST /charges'" {
+			t.Errorf("got %+v", q)
+		}
+	})
+	t.Run("the flags", func(t *testing.T) {
+		for _, c := range []struct {
+			shown          shown
+			ifRight, ifBug string
+		}{
+			{doubtIn(cell.Kill, "inbox"), "--allow kill=undecided:inbox", "--forbid kill=undecided:inbox"},
+			{unprovenIn(cell.Kill, "beats"), "--allow kill=unproven:beats", "--forbid kill=unproven:beats"},
+			{doubledCall(cell.Kill, "POST /risk"), "--ignore 'POST /risk'", "--calls 'POST /risk'"},
+			// The question is whether that order can happen, and --ignore would hide a charge that a kill doubles.
+			{doubledCall(cell.Lag, "POST /charges"), "--allow input/before/lag/first=unproven", "--forbid input/before/lag/first=unproven"},
+		} {
+			if q := c.shown.under(t, Policy{}).Question; q.Allow != c.ifRight || q.Forbid != c.ifBug {
+				t.Errorf("the answers are %q and %q, want %q and %q", q.Allow, q.Forbid, c.ifRight, c.ifBug)
+			}
+		}
+	})
+	t.Run("another output stays open", func(t *testing.T) {
+		for _, in := range []func(fault, sink string) shown{doubtIn, unprovenIn} {
+			q := in(cell.Kill, "inbox").under(t, Policy{}).Question
+			right, bug := policyOf(t, q.Allow), policyOf(t, q.Forbid)
+			got := []State{in(cell.Kill, "inbox").under(t, right).State(), in(cell.Kill, "inbox").under(t, bug).State(), in(cell.Kill, "ledger").under(t, right).State()}
+			if want := []State{Passed, Failed, Undecided}; !slices.Equal(got, want) {
+				t.Errorf("with %s: got %s, want %s", q.Values, got, want)
+			}
+		}
+	})
+	t.Run("the answer to another doubt lets no doubled charge pass", func(t *testing.T) {
+		for flags, want := range map[string]State{
+			"--allow kill=unproven": Undecided, "--allow unproven": Undecided, "--allow kill=duplicated": Passed, "--forbid unproven": Failed,
+		} {
+			if got := doubledCall(cell.Kill, "POST /charges").under(t, policyOf(t, flags)).State(); got != want {
+				t.Errorf("with %q the sweep is %s, want %s", flags, got, want)
+			}
+		}
+	})
+	t.Run("a dependency without a cell", func(t *testing.T) {
+		withoutCellAt := func(name string, policy Policy) *Result {
+			r := &Result{}
+			r.AddNotes(policy, note.Note{Name: note.NoCell, Dependency: name})
+			r.Summarize()
+			return r
+		}
+		right := Policy{}
+		right.Allow = policyOf(t, "--allow "+withoutCellAt("MAIL", Policy{}).Question.Values[0]).Allow
+		if mail, db := withoutCellAt("MAIL", right).State(), withoutCellAt("DB", right).State(); mail != Passed || db != Undecided {
+			t.Errorf("with %v the sweep is %s for MAIL, and %s for DB", right.Allow, mail, db)
+		}
+	})
 }
 
 func TestQuestionDecides(t *testing.T) {

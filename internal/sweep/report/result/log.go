@@ -27,3 +27,34 @@ func (c *CellResult) quoteLog(r *recording.Recording, b *baseline.Baseline) {
 		p.Log = r.Log.Quote(&b.UsualLog, logs.Focus{Fault: r.StartOfFault(), NamesRecord: namesRecord, NoRecovery: p.IsWithoutRecovery()})
 	}
 }
+
+// WithoutLogsOfPasses returns a copy of a result without the logs of the cells that pass. Nobody needs those,
+// and a log may have a secret that no rule recognizes.
+func (r *Result) WithoutLogsOfPasses() *Result {
+	shown := *r
+	shown.Cells, shown.Findings = slices.Clone(r.Cells), slices.Clone(r.Findings)
+	for i := range shown.Cells {
+		c := &shown.Cells[i]
+		if c.needsLog() {
+			continue
+		}
+		c.Output, c.FirstOutput, c.Problems = "", "", slices.Clone(c.Problems)
+		for j := range c.Problems {
+			c.Problems[j].Log = nil
+		}
+	}
+	for i := range shown.Findings {
+		if f := &shown.Findings[i]; f.Log != nil && !r.Cell(f).needsLog() {
+			f.Log = nil
+		}
+	}
+	return &shown
+}
+
+// needsLog reports whether something has gone wrong in a cell, even if a flag lets it pass.
+func (c *CellResult) needsLog() bool {
+	if c.Breaks || c.IsOpen || c.Outcome == cell.Undecided {
+		return true
+	}
+	return slices.ContainsFunc(c.Problems, func(p Problem) bool { return p.IsWrong || p.IsBug() })
+}

@@ -17,10 +17,15 @@ import (
 
 // migrate fills in what the report of an earlier release lacks. A name that has changed belongs here, too.
 func (r *Result) migrate() {
+	for i := range r.Findings {
+		if f := &r.Findings[i]; f.WasUnconfirmed {
+			f.markKnown()
+		}
+	}
 	for _, c := range r.Cells {
 		for i := range c.Problems {
 			p := &c.Problems[i]
-			if r.wasOnlyNoted(p, c.Cell) {
+			if p.WasUnconfirmed || r.wasOnlyNoted(p, c.Cell) {
 				p.markKnown()
 			}
 			if p.Outcome == cell.WrongValue && p.Direction == "" {

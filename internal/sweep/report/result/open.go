@@ -5,7 +5,11 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/ended"
+	"github.com/fencepostmq/fencepost/internal/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
+	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/faults"
+	"github.com/fencepostmq/fencepost/internal/sweep/judge"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/text"
@@ -13,11 +17,16 @@ import (
 
 // This file has what leaves a whole sweep undecided, and the flags that decide it.
 
-// A Question is what an undecided sweep asks the user.
+// A Question is what an undecided sweep asks the user. Its values together cover all that is open, and as little else as they can.
 type Question struct {
-	Values []string `json:"values"` // for --allow or --forbid; together they cover all that is open
+	Values []string `json:"values"` // for --allow or --forbid
 
-	// The flags with those values. The caller of sweep.Run replaces them by the whole command.
+	// The outputs that no flag names. Ignore says that they are none, and Calls and Copies say that they are.
+	Ignore []string `json:"ignore,omitempty"`
+	Calls  []string `json:"calls,omitempty"`
+	Copies []string `json:"copy,omitempty"`
+
+	// The flags of each answer. The caller of sweep.Run replaces them by the whole command.
 	Allow  string `json:"allow"`
 	Forbid string `json:"forbid"`
 }
@@ -30,49 +39,106 @@ func (r *Result) question() *Question {
 	if r.State() != Undecided {
 		return nil
 	}
+	q := &Question{Values: []string{}}
 	var all []ended.Selector
-	faultsWith := map[cell.Outcome]int{}
-	for _, c := range r.Cells {
+	for i := range r.Cells {
+		c := &r.Cells[i]
 		for _, p := range c.Problems {
-			if s := p.selectorIn(c.Cell); p.IsOpen && !slices.Contains(all, s) {
-				all = append(all, s)
-				faultsWith[s.Outcome]++
+			switch {
+			case !p.IsOpen:
+			case c.asksForName(&p):
+				q.addNaming(p.Naming)
+			default:
+				all = text.AppendNew(all, c.selectorFor(&p))
 			}
 		}
 	}
-	q := &Question{}
-	for _, s := range all {
-		// A bare hung would also allow the hangs that fail a sweep. The number of records varies by chance, in any cell.
-		if s.Outcome != cell.Hung && faultsWith[s.Outcome] > maxFaults || s.Outcome == cell.WrongCount {
-			s = ended.Selector{Pattern: s.Outcome.Word()}
+	for _, s := range r.Compared {
+		if kind, route := compare.SplitSink(s.Name); kind == compare.CallsSink && len(q.Calls) > 0 {
+			q.Calls = text.AppendNew(q.Calls, route) // --calls leaves out each route that it does not name
 		}
-		q.Values = text.AppendNew(q.Values, s.String())
+	}
+	for _, s := range all {
+		q.addSelector(s, all)
 	}
 	for _, n := range r.Notes {
-		if n.IsOpen {
+		switch {
+		case !n.IsOpen:
+		case n.Dependency != "":
+			q.Values = text.AppendNew(q.Values, ended.Selector{Pattern: "*", Outcome: cell.Outcome(n.Name), Place: n.Dependency}.String())
+		default:
 			q.Values = text.AppendNew(q.Values, n.Name)
 		}
 	}
-	q.Allow, q.Forbid = text.ShellLine(q.Flags("--allow")...), text.ShellLine(q.Flags("--forbid")...)
+	q.Allow, q.Forbid = text.ShellLine(q.IfRight()...), text.ShellLine(q.IfBug()...)
 	return q
 }
 
-// Flags returns each value after a flag.
-func (q *Question) Flags(flag string) (words []string) {
-	for _, value := range q.Values {
+func (q *Question) addNaming(n judge.Naming) {
+	q.Ignore = text.AppendNew(q.Ignore, n.Ignore)
+	if n.Calls != "" {
+		q.Calls = text.AppendNew(q.Calls, n.Calls)
+	} else {
+		q.Copies = text.AppendNew(q.Copies, n.Copy)
+	}
+}
+
+// addSelector adds one of all selectors, unless another covers it.
+func (q *Question) addSelector(s ended.Selector, all []ended.Selector) {
+	if s.Place != "" && slices.Contains(all, ended.Selector{Pattern: s.Pattern, Outcome: s.Outcome}) {
+		return
+	}
+	// A bare hung would also allow the hangs that fail a sweep. The number of records varies by chance, in any cell.
+	faultCount := lists.Count(all, func(other ended.Selector) bool { return other.Outcome == s.Outcome && other.Place == s.Place })
+	switch isInAnyCell := s.Outcome != cell.Hung && faultCount > maxFaults || s.Outcome == cell.WrongCount; {
+	case isInAnyCell && s.Place != "":
+		s = s.InAnyCell()
+	case isInAnyCell:
+		s = ended.Selector{Pattern: s.Outcome.Word()}
+	}
+	q.Values = text.AppendNew(q.Values, s.String())
+}
+
+// IfRight returns the flags that say that the program may do all that is open.
+func (q *Question) IfRight() []string {
+	return slices.Concat(flagsOf("--allow", q.Values), flagsOf("--ignore", q.Ignore))
+}
+
+// IfBug returns the flags that say that it may not.
+func (q *Question) IfBug() []string {
+	return slices.Concat(flagsOf("--forbid", q.Values), flagsOf("--calls", q.Calls), flagsOf("--copy", q.Copies))
+}
+
+func flagsOf(flag string, values []string) (words []string) {
+	for _, value := range values {
 		words = append(words, flag, value)
 	}
 	return words
 }
 
-// selectorIn returns the value of --allow or --forbid that decides an open problem. It leaves the position out, which varies with the timing.
-func (p *Problem) selectorIn(c cell.Cell) ended.Selector {
+// doubtsAllDamage reports whether no damage in a cell proves a bug, in whichever output it is.
+func (c *CellResult) doubtsAllDamage() bool {
+	return c.policy.Unproven != "" || faults.Of(c.Cell).Unproven != ""
+}
+
+// asksForName reports whether the only doubt about a problem is whether its sink is an output.
+func (c *CellResult) asksForName(p *Problem) bool {
+	return p.Naming != judge.Naming{} && !c.doubtsAllDamage()
+}
+
+// selectorFor returns the value of --allow or --forbid that decides an open problem. It leaves the position out, which varies with the timing.
+// It names the output if the doubt is about that, so that the answer lets no damage in another one pass.
+func (c *CellResult) selectorFor(p *Problem) ended.Selector {
 	s := ended.Selector{Pattern: c.Fault, Outcome: p.Outcome}
 	if p.Doubt != "" && p.Outcome != cell.WrongCount {
 		s.Outcome = cell.Unproven // its outcome would also allow a proved bug
 	}
 	if c.Fault == cell.Lag || s.Outcome == cell.Hung { // one order may be impossible and another not; a hang in a plain kill is a bug
-		s.Pattern = cell.AtAnyCall(c)
+		s.Pattern = cell.AtAnyCall(c.Cell)
+	}
+	hasOwnDoubt := p.Unproven != "" && p.Naming == judge.Naming{}
+	if hasOwnDoubt || p.Outcome == cell.Undecided && p.Doubt == "" {
+		s.Place = p.Sink
 	}
 	return s
 }

@@ -47,7 +47,7 @@ func (p Policy) lackedCellsAt(dependency string) bool {
 func (p Policy) inCell(c cell.Cell, profile *trial.Profile, isLenient bool) Policy {
 	for _, a := range p.Allow {
 		if isLenient && faults.MatchesKill(profile, c, a.Pattern) {
-			p.Allow = append(slices.Clip(p.Allow), ended.Selector{Pattern: "*", Outcome: a.Outcome})
+			p.Allow = append(slices.Clip(p.Allow), a.InAnyCell())
 		}
 	}
 	p.Allow = ended.AllowancesOf(c, p.Allow, p.Skipped)
@@ -60,7 +60,9 @@ type subject struct {
 	name       cell.Outcome   // or the name of the note
 	aliases    []cell.Outcome // further names, for --allow
 	wentWrong  bool           // a selector that has only a pattern forbids it
+	place      string         // see ended.Selector
 	isUnproven bool
+	isUnnamed  bool // it is unproven only because no flag names its output
 	isExempt   bool // a correct program may have it in this cell, so only a selector that names the cell forbids it
 }
 
@@ -75,6 +77,8 @@ const (
 
 func (s subject) matchedBy(selector ended.Selector) precision {
 	switch {
+	case !s.isAtPlaceOf(selector):
+		return noMatch
 	case selector.Names(s.cell, s.name):
 		return byName
 	case s.isUnprovenFor(selector):
@@ -85,12 +89,19 @@ func (s subject) matchedBy(selector ended.Selector) precision {
 	return noMatch
 }
 
+func (s subject) isAtPlaceOf(selector ended.Selector) bool {
+	return selector.Place == "" || selector.Place == s.place
+}
+
 func (s subject) isUnprovenFor(selector ended.Selector) bool {
 	return s.isUnproven && selector.Names(s.cell, cell.Unproven)
 }
 
 func (s subject) allowedBy(selector ended.Selector) precision {
-	if slices.ContainsFunc(s.aliases, func(alias cell.Outcome) bool { return selector.Names(s.cell, alias) }) {
+	if s.isUnnamed && selector.Place == "" && s.isUnprovenFor(selector) {
+		return noMatch // that answers another question, and must not let a doubled charge pass
+	}
+	if s.isAtPlaceOf(selector) && slices.ContainsFunc(s.aliases, func(alias cell.Outcome) bool { return selector.Names(s.cell, alias) }) {
 		return byName
 	}
 	return s.matchedBy(selector)

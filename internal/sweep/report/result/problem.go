@@ -20,9 +20,9 @@ type Problem struct {
 	Doubt       string `json:"doubt,omitempty"`        // why it proves no bug although it is wrong
 	ForbiddenBy string `json:"forbidden_by,omitempty"` // the value of --forbid without which it would be no bug
 
-	// With an earlier report, a problem breaks nothing if that has it, or if only one run has shown it.
-	Known       bool `json:"known,omitempty"`
-	Unconfirmed bool `json:"unconfirmed,omitempty"`
+	Known bool `json:"known,omitempty"` // the earlier report has it, so it breaks nothing
+	// WasUnconfirmed is only read, from the report of a release that excused a new bug if only one run had shown it. See migrate.
+	WasUnconfirmed bool `json:"unconfirmed,omitempty"`
 
 	Number int `json:"finding,omitempty"` // of its finding, from 1
 
@@ -35,7 +35,7 @@ func (p *Problem) IsBug() bool {
 	if p.Outcome == cell.CouldNotRun {
 		return false
 	}
-	return p.Breaks || p.Known || p.Unconfirmed
+	return p.Breaks || p.Known
 }
 
 // CauseKey is equal for problems that have one cause.
@@ -50,7 +50,7 @@ func (p *Problem) CauseKey() string {
 	if p.Mistake != "" {
 		return fmt.Sprint(p.IsBug(), p.Process, "\n", p.Mistake)
 	}
-	return fmt.Sprint(p.Outcome, "\n", p.Breaks, p.Known, p.Unconfirmed, "\n", cmp.Or(p.Key, p.Cause+"\n"+p.Advice))
+	return fmt.Sprint(p.Outcome, "\n", p.Breaks, p.Known, "\n", cmp.Or(p.Key, p.Cause+"\n"+p.Advice))
 }
 
 // Remarks returns the evidence, and why a problem does not count as its outcome usually does.

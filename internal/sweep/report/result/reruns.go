@@ -2,9 +2,11 @@ package result
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/compare/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge/cause"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/note"
@@ -35,7 +37,7 @@ func (c *CellResult) IsConfirmed() bool {
 // HasDamage reports whether the judge has found wrong outputs, whatever the user allows.
 func (c *CellResult) HasDamage() bool { return slices.ContainsFunc(c.Problems, isDamage) }
 
-func isDamage(p Problem) bool { return p.IsWrong && p.harm() != "" }
+func isDamage(p Problem) bool { return p.IsWrong && !p.IsApart && p.harm() != "" }
 
 // ReportsDamage is HasDamage for the problems that are not allowed.
 func (c *CellResult) ReportsDamage() bool {
@@ -86,11 +88,7 @@ func (c *CellResult) Doubled() []compare.Difference { return c.doubled }
 func (c *CellResult) SideSinks() []string { return c.sideSinks }
 
 // AddSecondRun records whether a broken cell has broken again.
-func (c *CellResult) AddSecondRun(again CellResult) {
-	c.BrokeAgain = new(again.Breaks)
-	c.Seconds += again.Seconds
-	c.bugsOfRuns = append(c.bugsOfRuns, again.bugsOfRuns...)
-}
+func (c *CellResult) AddSecondRun(again CellResult) { c.BrokeAgain = new(again.Breaks) }
 
 // KeepNotesOf adds the notes of a run that c replaces.
 func (c *CellResult) KeepNotesOf(first CellResult) { c.notes = slices.Concat(first.notes, c.notes) }
@@ -126,7 +124,7 @@ func (c CellResult) Join(other CellResult) CellResult {
 	if rank(&other) < rank(&c) {
 		c, other = other, c
 	}
-	c.Seconds, c.notes, c.bugsOfRuns = c.Seconds+other.Seconds, slices.Concat(c.notes, other.notes), slices.Concat(c.bugsOfRuns, other.bugsOfRuns)
+	c.Seconds, c.notes = c.Seconds+other.Seconds, slices.Concat(c.notes, other.notes)
 	c.Runs, c.BrokenRuns = c.Runs+other.Runs, c.BrokenRuns+other.BrokenRuns
 	c.followUps = slices.Concat(c.followUps, other.followUps)
 	if other.HasDamage() {
@@ -146,15 +144,14 @@ func (c CellResult) Join(other CellResult) CellResult {
 
 // JudgeInOrder decides about a cell that has lacked a record with its files side by side, and has run again with each file whole before the next.
 func JudgeInOrder(first, again CellResult, topics []string) CellResult {
-	first.Seconds += again.Seconds
 	if again.Outcome == cell.NotReached {
 		return first
 	}
 	if !slices.ContainsFunc(again.Problems, DependsOnOrder) {
 		first = BlameOrder(first, topics, "that does not happen if each input file is whole before the next")
 	}
-	if len(again.bugsOfRuns) > 0 && len(first.bugsOfRuns) > 0 {
-		first.BrokeAgain, first.bugsOfRuns = new(true), append(first.bugsOfRuns, again.bugsOfRuns...)
+	if again.HasBugs() && first.HasBugs() {
+		first.BrokeAgain = new(true)
 	}
 	return first
 }
@@ -171,8 +168,28 @@ func BlameOrder(c CellResult, topics []string, why string) CellResult {
 		}
 	}
 	c.rewriteReport()
-	c.bugsOfRuns = c.bugs()
 	return c
+}
+
+// BlamePartitions makes the problems of a cell undecided that it has only if some topics have two partitions.
+func BlamePartitions(c CellResult, topics []string) CellResult {
+	numbered := func(n string) string { return "--topic " + strings.Join(topics, n+" --topic ") + n }
+	for i, p := range c.Problems {
+		if MayBeOvertaken(p) {
+			c.Problems[i] = c.count(judge.Problem{
+				Outcome: cell.Undecided, Sink: p.Sink, Records: p.Records, Names: p.Names, Log: p.Log, Key: "partitions",
+				Text:   p.Text + "; that does not happen with one partition for " + phrase.TopicList(topics),
+				Advice: "give related records the same key. If production has one partition there, use " + numbered(":1") + "; with " + numbered(":2") + " this is a bug",
+			}, false)
+		}
+	}
+	c.rewriteReport()
+	return c
+}
+
+// MayBeOvertaken reports whether a problem breaks its cell, and another order of related records can explain it.
+func MayBeOvertaken(p Problem) bool {
+	return p.Breaks && p.IsWrong && p.harm() != cell.Duplicated && p.Mistake != cause.BeginsLate
 }
 
 // DependsOnOrder reports whether the order of several inputs can explain a problem.

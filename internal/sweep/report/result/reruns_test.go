@@ -15,7 +15,6 @@ func runOf(fault, position string, outcomes ...cell.Outcome) CellResult {
 		c.Problems = append(c.Problems, Breaking(judge.Problem{Outcome: o, Sink: "invoices"}))
 	}
 	c.Regate(Policy{})
-	c.bugsOfRuns = c.bugs()
 	return c
 }
 

@@ -43,13 +43,15 @@ type Result struct {
 	MayRepeat    []string       `json:"may_repeat,omitempty"` // the compared outputs in which duplicates are allowed
 	Compared     []compare.Sink `json:"compared,omitempty"`
 	ExpiringKeys []string       `json:"expiring_keys,omitempty"` // the tables of the keys of Redis that have a time to live, and so are not compared
-	OtherKeys    []string       `json:"other_keys,omitempty"`    // those in which a difference is only a note
+	Varying      []string       `json:"varying,omitempty"`       // the keys of Redis and the routes that are not compared, because the runs without faults disagree
+	WithoutID    []string       `json:"without_id,omitempty"`    // the routes that are not compared, because their calls have no id of the input
 	NotCompared  []string       `json:"not_compared,omitempty"`  // topics that the program writes
 
 	// WithoutFaults says how many outputs the records have in those runs, each a phrase.
 	WithoutFaults []string `json:"without_faults,omitempty"`
-	InOrder       bool     `json:"in_order,omitempty"`      // each input file is fed after the program has handled the one before
-	GroupedByID   bool     `json:"grouped_by_id,omitempty"` // input records without a key get one partition if they share an id
+	InOrder       bool     `json:"in_order,omitempty"`       // each input file is fed after the program has handled the one before
+	TwoPartitions []string `json:"two_partitions,omitempty"` // the topics that have two partitions because the user has given them no number
+	GroupedByID   bool     `json:"grouped_by_id,omitempty"`  // input records without a key get one partition if they share an id
 
 	Kinds []CoveredKind `json:"kinds,omitempty"` // of records or requests
 
@@ -77,6 +79,8 @@ type Result struct {
 	RunName  string `json:"-"` // of the run that Workload is from
 	Attached bool   `json:"-"` // the program is a test, whose package has its own broker outside a sweep
 
+	ChangesFiles bool `json:"-"` // a run has changed its copy of the program's folder
+
 	Verbose  bool `json:"-"` // see sweep.Options
 	secrets  *text.Redactor
 	planned  []cell.Cell // that run if no flag selects cells
@@ -97,8 +101,8 @@ type Result struct {
 func (r *Result) Describe(b *baseline.Baseline) {
 	r.Seed, r.Workload, r.Service, r.BaselineSeconds = b.Survey.Seed, b.Profile.Workload, b.Program.KeepsRunning(), b.Length.Seconds()
 	r.RunName, r.Attached, r.AtLeastOnce = b.Run, b.Survey.Attached, b.Survey.Criteria.Expect == verdict.PromiseAtLeastOnce
-	r.Input, r.InputTopics, r.ExpiringKeys, r.OtherKeys = b.Profile.Records, b.Profile.Inputs, b.Survey.ExpiringKeys, b.OtherKeys
-	r.Trivia = b.Trivia
+	r.Input, r.InputTopics, r.ExpiringKeys = b.Profile.Records, b.Profile.Inputs, b.Survey.ExpiringKeys
+	r.Trivia, r.TwoPartitions = b.Trivia, b.Partitions.Topics
 	if b.Reference != nil {
 		r.Compared, r.NotCompared, r.WithoutFaults, r.InOrder = b.Reference.Sinks(), b.Survey.Skipped, b.Outputs, b.Spec.Input.FeedsInOrder()
 		r.GroupedByID = b.Spec.Input.Order != nil && b.Spec.Input.Order.GroupsByID
@@ -106,6 +110,7 @@ func (r *Result) Describe(b *baseline.Baseline) {
 	if b.Program == spec.Application {
 		r.Requests, r.Compared, r.NotCompared, r.WithoutFaults = len(b.App.Requests), b.App.Comparer.Sinks(), b.Survey.Skipped, b.Outputs
 	}
+	r.Compared, r.Varying, r.WithoutID = slices.Concat(r.Compared, b.Unnamed.Sinks()), b.Unnamed.Varying, b.Unnamed.WithoutID
 	for _, s := range r.Compared {
 		if s.Method != compare.NotAtAll && b.AllowsDuplicates(s.Name) {
 			r.MayRepeat = append(r.MayRepeat, phrase.UserName(s.Name))

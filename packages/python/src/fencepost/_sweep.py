@@ -43,8 +43,8 @@ def sweep(
 
     `input` has for each topic a file, a folder, or values as in Fencepost.write. `effects` is a command line that prints one line for each
     effect outside Kafka. `expect` is "exactly-once" or "at-least-once". Every other flag of `fencepost sweep` is a keyword, too:
-    only=["kill"], input_key="id", fail_fast=True, or wait=90 in seconds. A flag that takes NAME=VALUE also takes a dict:
-    env={"LOG": "debug"}. A note of a sweep that passes is a FencepostWarning.
+    only=["kill"], input_key="id", may_write="coverage", fail_fast=True, or wait=90 in seconds. A flag that takes NAME=VALUE
+    also takes a dict: env={"LOG": "debug"}. A note of a sweep that passes is a FencepostWarning.
 
     For an application, `requests` is a .http file, and `process` has a command line for each name in place of `command`.
     """

@@ -142,7 +142,7 @@ public final class Sweep {
     return flags("--dependency=" + variable);
   }
 
-  /** Always compares the keys of a dependency on Redis. With a placeholder in a URL of Redis or MySQL, it also makes the copy. */
+  /** Says that the keys of a dependency on Redis are outputs. With a placeholder in a URL of Redis or MySQL, it also makes the copy. */
   public Sweep copy(String variable) {
     return flags("--copy=" + variable);
   }
@@ -152,7 +152,7 @@ public final class Sweep {
     return flags("--confine");
   }
 
-  /** Lets the program reach any server, and change any file. */
+  /** Lets the program reach any server, and change any file outside its copy of the folder. */
   public Sweep unconfined() {
     return flags("--confine=false");
   }
@@ -160,6 +160,11 @@ public final class Sweep {
   /** Lets a confined program also reach HOST:PORT, or the path of a unix socket. */
   public Sweep mayConnect(String address) {
     return flags("--may-connect=" + address);
+  }
+
+  /** Lets the program change a real folder or file, which all runs then share. */
+  public Sweep mayWrite(Path path) {
+    return flags("--may-write=" + path);
   }
 
   /** Lets the runs change a topic, group or transactional id that the real cluster of {@code --upstream} had before. */

@@ -1,0 +1,4 @@
+sweep:
+  command: ./billing
+  allow: [keys, kill=keys]
+  forbid: pause=keys

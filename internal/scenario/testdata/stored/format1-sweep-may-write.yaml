@@ -1,0 +1,3 @@
+sweep:
+  command: ./billing
+  may-write: [coverage, /var/log/billing]

@@ -1,0 +1,210 @@
+package workdir
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync/atomic"
+
+	"github.com/fencepostmq/fencepost/internal/text"
+)
+
+// Files are those of one run. Nil Files leave a run in the user's folder.
+type Files struct {
+	project   *Project
+	workspace *workspace
+	places    places
+	temp      string // "" if the run uses the system's
+
+	defersCopy bool // see CopyIfWritten
+	needsCopy  atomic.Bool
+}
+
+// tempName is the folder of a workspace that becomes TMPDIR. Beside it are the folders of the system's root.
+const tempName = "run-tmp"
+
+// A Need says which copy a run gets.
+type Need int
+
+const (
+	// AnyCopy may have served an earlier run.
+	AnyCopy Need = iota
+	// NewCopy has a path that no other run has had. A program may write its folder into a record,
+	// and the runs without faults have to show that this value varies.
+	NewCopy
+	// CopyIfWritten is for a run that can be played again. While no run has tried to write, it only reads a costly project in place.
+	// A copy of 4,000 files takes 0.4 s of CPU, and 32 of them would double the time of a producer's sweep.
+	CopyIfWritten
+)
+
+// ErrNeedsCopy ends a run that has tried to write without a copy. It has to be played again, and then gets one.
+var ErrNeedsCopy = errors.New("the run needs a copy of the program's folder")
+
+// Open returns the files of a run, which the caller has to close. own are further directories that the run may change.
+func (p *Project) Open(need Need, own ...string) (f *Files, err error) {
+	if err := p.load(); err != nil {
+		return nil, err
+	}
+	f = &Files{project: p, places: maps.Clone(p.places), defersCopy: need == CopyIfWritten && p.mayDeferCopy()}
+	if f.hasCopy() {
+		f.workspace, err = p.takeCopy(need)
+	} else {
+		f.workspace, err = newWorkspace(new(node), nil)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("cannot copy the program's folder for a run: %w", err)
+	}
+	w := f.workspace
+	for _, dir := range realPaths(append(own, w.root)...) {
+		f.places[dir] = true
+	}
+	// A JVM does not read TMPDIR, and takes /tmp.
+	hasTemp := p.places.isOpen(realPath(os.TempDir())) && p.places.isOpen(realPath("/tmp"))
+	if p.options.IsConfined && !hasTemp {
+		f.temp = filepath.Join(w.root, tempName)
+		if err := os.Mkdir(f.temp, 0o700); err != nil {
+			f.Close()
+			return nil, err
+		}
+	}
+	return f, nil
+}
+
+func (p *Project) mayDeferCopy() bool {
+	if !p.options.IsConfined {
+		return false // only a gate keeps the run from writing
+	}
+	if p.wasChanged.Load() || p.wasWriteTried.Load() {
+		return false
+	}
+	return p.snapshot != nil && p.snapshot.isCostly
+}
+
+// NoteRefusal is called before a write of the run is refused. It reports whether the run ends with ErrNeedsCopy instead.
+func (f *Files) NoteRefusal() (isPlayedAgain bool) {
+	f.project.wasWriteTried.Store(true)
+	f.needsCopy.Store(f.defersCopy)
+	return f.defersCopy
+}
+
+// Err returns ErrNeedsCopy or nil.
+func (f *Files) Err() error {
+	if f != nil && f.needsCopy.Load() {
+		return ErrNeedsCopy
+	}
+	return nil
+}
+
+func (p *Project) takeCopy(need Need) (*workspace, error) {
+	p.mu.Lock()
+	if last := len(p.idle) - 1; last >= 0 && need != NewCopy {
+		defer p.mu.Unlock()
+		w := p.idle[last]
+		p.idle = p.idle[:last]
+		return w, nil
+	}
+	p.mu.Unlock()
+	return newWorkspace(p.snapshot.root, p.noteChange)
+}
+
+func (p *Project) noteChange(path string) {
+	if filepath.Base(path) != tempName && !IsHousekeeping(path) {
+		p.wasChanged.Store(true)
+	}
+}
+
+// Close undoes the changes of the run, whose processes must have ended.
+func (f *Files) Close() {
+	if f == nil {
+		return
+	}
+	p, w := f.project, f.workspace
+	if !f.hasCopy() {
+		Remove(w.made)
+		return
+	}
+	if err := f.saveShared(); err != nil {
+		p.options.Warn(text.Printable("--may-write: " + err.Error()))
+	}
+	if w.restore(w.root, p.snapshot.root) != nil { // as after a run that has made a folder read-only
+		Remove(w.made)
+		return
+	}
+	if p.mayDeferCopy() { // the cells will probably need no copy, and the end of the sweep would have to wait for its removal
+		p.removing.Go(func() { Remove(w.made) })
+		return
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.idle = append(p.idle, w)
+}
+
+// saveShared saves what the run has put in place of the link to a shared path. Many programs remove their report before they write it.
+func (f *Files) saveShared() (err error) {
+	root := f.workspace.root
+	save := func(path string, entry fs.DirEntry, err error) error {
+		switch original := strings.TrimPrefix(path, root); {
+		case err != nil:
+			return err
+		case entry.IsDir():
+			return os.MkdirAll(original, 0o777)
+		case entry.Type().IsRegular():
+			return copyFile(path, original)
+		}
+		return nil
+	}
+	for _, path := range f.project.shared {
+		// Behind a link, the path is the user's file itself.
+		if resolved, _ := filepath.EvalSymlinks(root + path); resolved == root+path {
+			err = errors.Join(err, filepath.WalkDir(resolved, save))
+		}
+	}
+	return err
+}
+
+func copyFile(from, to string) error {
+	in, err := os.Open(from)
+	if err != nil {
+		return err
+	}
+	defer in.Close()
+	out, err := os.Create(to)
+	if err != nil {
+		return err
+	}
+	_, err = io.Copy(out, in)
+	return errors.Join(err, out.Close())
+}
+
+func (f *Files) hasCopy() bool { return f != nil && f.project.snapshot != nil && !f.defersCopy }
+
+// MayChange reports whether the run may change the file at an absolute path without links.
+func (f *Files) MayChange(path string) bool { return f.places.isOpen(path) }
+
+// Owns reports whether a path is in the run's copy or in its temp folder. Otherwise it returns the path by which the user knows the file.
+func (f *Files) Owns(path string) (outside string, isOwn bool) {
+	if f == nil || !contains(f.workspace.root, filepath.Clean(path)) {
+		return path, false
+	}
+	path = realPath(path)
+	return path, contains(f.workspace.root, path)
+}
+
+// Original returns a text in which the paths of the copy are those of the user's folder.
+func (f *Files) Original(s string) string {
+	if !f.hasCopy() {
+		return s
+	}
+	return strings.ReplaceAll(s, f.workspace.root+f.project.dir, f.project.dir)
+}
+
+// isShared reports whether a text begins with a shared path, or with one below that.
+func (p *Project) isShared(s string) bool {
+	return slices.ContainsFunc(p.shared, func(path string) bool { return beginsWithPath(s, path) })
+}
