@@ -4,9 +4,7 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/sweep"
@@ -21,7 +19,6 @@ type progress struct {
 	broken int
 	shown  string    // the line that a terminal shows now
 	waited time.Time // when it last said what a run waits for
-	notes  sync.Map  // that it has shown; a refusal may still arrive while the command ends
 }
 
 // waitingInterval is the least time between two lines about a long wait, unless they replace each other on a terminal.
@@ -35,7 +32,6 @@ func (p *progress) show(step sweep.Progress) {
 	case step.Found != nil:
 		p.above(report.Found(step.Found, styleOf(p.w)))
 	case step.Note != "":
-		p.notes.Store(step.Note, true)
 		for line := range strings.SplitSeq("fencepost: "+text.PrintableLines(step.Note), "\n") {
 			p.above(strings.Join(text.Wrap("", line, columns(p.w)), "\n"))
 		}
@@ -54,31 +50,6 @@ func (p *progress) show(step sweep.Progress) {
 		p.line(report.CellLine(step.Cell, step.Done, step.Planned, false) + timeLeft(step))
 	}
 }
-
-// withoutNotes returns an error without the lines that were shown as notes. For example, the error of a run without faults
-// repeats each refused connection, because a JSON report has only the error.
-func (p *progress) withoutNotes(err error) error {
-	if err == nil {
-		return nil
-	}
-	lines := slices.DeleteFunc(strings.Split(err.Error(), "\n"), func(line string) bool {
-		_, wasShown := p.notes.Load(line)
-		return wasShown
-	})
-	if len(lines) == 0 {
-		return err
-	}
-	return &shortenedError{err, strings.Join(lines, "\n")}
-}
-
-// A shortenedError is an error with another text.
-type shortenedError struct {
-	whole error
-	text  string
-}
-
-func (e *shortenedError) Error() string { return e.text }
-func (e *shortenedError) Unwrap() error { return e.whole }
 
 // timeLeft returns "" near the end, where the slowest cell decides.
 func timeLeft(step sweep.Progress) string {

@@ -114,7 +114,7 @@ func (s session) supervise(cmd *cobra.Command) error {
 		return b, err
 	}, s.out, s.err)
 	if err != nil {
-		return s.startFailed(shown.withoutNotes(err))
+		return s.startFailed(err)
 	}
 	s.program = result
 	return s.judge(cmd, b, ending{programCode: result.ExitCode, cutShort: result.CutShort})

@@ -253,5 +253,5 @@ func (f *sweepFlags) sweep(cmd *cobra.Command, args []string) error {
 		q.Allow = text.ShellLine(result.RedactCommand(answerCommand(cmd.Flags(), args, q.IfRight()))...)
 		q.Forbid = text.ShellLine(result.RedactCommand(answerCommand(cmd.Flags(), args, q.IfBug()))...)
 	}
-	return f.conclude(cmd, result, p.withoutNotes(err))
+	return f.conclude(cmd, result, err)
 }

@@ -3,11 +3,9 @@ package main
 import (
 	"net/http"
 	"net/url"
-	"slices"
 	"strings"
 	"time"
 
-	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/fencepostmq/fencepost/internal/web"
 	"github.com/spf13/cobra"
 )
@@ -66,25 +64,12 @@ Exit codes:
 
 // verdictText also says where the flags go that decide a doubt, and that this command lacks. The result stays in the last line.
 func verdictText(v web.Verdict) string {
-	if v.Result != verdict.ResultUndecided {
-		return v.Text
-	}
-	var answers []string
-	for _, t := range v.Topics {
-		answers = append(answers, t.DecidedBy)
-		for _, d := range t.Doubts {
-			answers = append(answers, d.DecidedBy)
-		}
-	}
-	names := func(flag string) bool {
-		return slices.ContainsFunc(answers, func(answer string) bool { return strings.Contains(answer, flag) })
-	}
 	lastLine := strings.LastIndex(strings.TrimSuffix(v.Text, "\n"), "\n") + 1
 	report, result := v.Text[:lastLine], v.Text[lastLine:]
-	if names("--identity") {
+	if v.Needs.Identity {
 		report += "note: --identity is a flag of the broker: start the broker with it, and run the clients again\n"
 	}
-	if names("--input") {
+	if v.Needs.Effects {
 		report += "note: --input and --effects are flags of a run that starts the program: fencepost --input TOPIC=FILE --effects COMMAND -- PROGRAM\n"
 	}
 	return report + result

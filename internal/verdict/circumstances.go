@@ -1,11 +1,8 @@
 package verdict
 
 import (
-	"cmp"
 	"slices"
-	"strings"
 
-	"github.com/fencepostmq/fencepost/internal/text"
 	"github.com/fencepostmq/fencepost/internal/verdict/check"
 	"github.com/fencepostmq/fencepost/internal/verdict/facts"
 )
@@ -53,73 +50,6 @@ func (c circumstances) excuse(kind DoubtKind, isProvoked bool) bool {
 		return !isProvoked || len(c.outputs) == 0
 	}
 	return false
-}
-
-// These are the answers to a doubt that name no topic.
-const (
-	byPromise = "--expect at-least-once if duplicates are harmless"
-	byEffects = "--input with --effects, to compare what the program has done"
-	byCount   = "the wrong count, above"
-	byReading = "a check of your own that each record is stored, because a duplicate may take the place of a lost one in the count"
-)
-
-// decidedBy names the flags that answer a doubt in this run.
-func (c circumstances) decidedBy(kind DoubtKind) string {
-	switch kind {
-	case DoubtUnheard:
-		return "the program's own result"
-	case DoubtBeforeRestart:
-		return byPromise
-	case DoubtAborted, DoubtUnacknowledged, DoubtGap:
-		return c.byOwnCount()
-	case DoubtReplaced:
-		return c.byOwnCount(byIdentity(c.topic))
-	case DoubtPassed:
-		if len(c.outputs) == 0 {
-			return byEffects
-		}
-		return byRecords(c.others...)
-	case DoubtReadAgain:
-		if len(c.outputs) == 0 {
-			return either(byPromise, byEffects)
-		}
-		byNumber := byRecords(c.others...)
-		if c.hasLag {
-			byNumber += " once the group has no lag"
-		}
-		return either(byNumber, byIdentity(c.others...), byPromise)
-	}
-	return c.byOwnCount(byIdentity(c.topic), byPromise)
-}
-
-// byOwnCount answers a doubt that the number of records in its topic decides. It does not ask for a number that the user has given.
-func (c circumstances) byOwnCount(otherAnswers ...string) string {
-	switch c.count {
-	case countFails:
-		return byCount
-	case hasCopies:
-		return cmp.Or(either(otherAnswers...), byReading)
-	}
-	return either(append([]string{byRecords(c.topic)}, otherAnswers...)...)
-}
-
-func either(answers ...string) string { return strings.Join(answers, ", or ") }
-
-// byRecords leaves the number to the user, because the number of this run would approve its damage.
-func byRecords(topics ...string) string {
-	var flags []string
-	for _, topic := range topics {
-		flags = append(flags, "--records "+text.Printable(topic)+"=N")
-	}
-	return text.JoinAnd(flags) + " with the right number"
-}
-
-func byIdentity(topics ...string) string {
-	identity := "key"
-	if len(topics) == 1 {
-		identity = text.Printable(topics[0]) + ":key"
-	}
-	return "--identity " + identity + " if each record has its own key"
 }
 
 // outputsOf returns the topics that the consumers of a topic may have written: those with records that none of its groups reads.

@@ -44,6 +44,8 @@ type Doubt struct {
 	DecidedBy string    `json:"decided_by"` // what would answer the question, such as --identity
 	// Excused means that correct programs commonly have this doubt in such a run. Then only Query.Strict counts it.
 	Excused bool `json:"excused,omitempty"`
+
+	needs Needs // of DecidedBy
 }
 
 // A Group is what one consumer group did with one topic.
@@ -119,7 +121,8 @@ func describeDoubts(found map[string]*check.Doubt, promise Promise, c circumstan
 		if d.Example != nil && d.Example.Name() != "" {
 			sentence += " (" + choose(d.Records, "", "such as ") + d.Example.Name() + ")"
 		}
-		all = append(all, Doubt{Kind: t.kind, Records: d.Records, Text: sentence, DecidedBy: c.decidedBy(t.kind), Excused: c.excuse(t.kind, d.Provoked)})
+		by := c.decidedBy(t.kind)
+		all = append(all, Doubt{Kind: t.kind, Records: d.Records, Text: sentence, DecidedBy: by.text, Excused: c.excuse(t.kind, d.Provoked), needs: by.needs})
 	}
 	return all
 }

@@ -37,7 +37,7 @@ func TestInGo(t *testing.T) {
 	report := Report{Notes: []string{MissingTopicNote("old--records")}, Topics: []Topic{{
 		Name: "orders", State: AtLeastOnce, Counts: Counts{Records: 2, Batches: 2},
 		Findings: []Finding{{Kind: Duplicated, Text: `value "ls --ordered"`, Advice: IdempotenceAdvice("", "shop", true), AdviceInGo: idempotenceAdviceInGo("", "shop", true)}},
-		Doubts:   []Doubt{{Kind: DoubtAborted, DecidedBy: byRecords("orders")}},
+		Doubts:   []Doubt{{Kind: DoubtAborted, DecidedBy: byRecords("orders").text}},
 	}}}
 	before, got := report.String(), InGo(report).String()
 	for _, want := range []string{`kafkatest.Topic("old--records", 1)`, `value "ls --ordered"`, `kafkatest.Expect("at-least-once")`, `decided by kafkatest.ExpectRecords("orders", N)`} {

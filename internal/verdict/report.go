@@ -155,6 +155,7 @@ type Topic struct {
 	// DecidedBy says what would prove or refute probable duplicates, or the unconfirmed records of a suite. It is empty unless they leave the topic undecided.
 	DecidedBy string `json:"decided_by,omitempty"`
 
+	needs             Needs  // of DecidedBy
 	severalPartitions bool   // the topic has several partitions
 	read              bool   // by a consumer group
 	finished          bool   // see Observed

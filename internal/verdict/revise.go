@@ -24,7 +24,7 @@ func AsWithoutFaults(r Report, uncompared []string) Report {
 		if t.isSuspected() {
 			t.withdraw(func(f Finding) bool { return f.Kind == ProbablyDuplicated })
 			delete(t.Totals, ProbablyDuplicated)
-			t.DecidedBy = ""
+			t.setAnswer(answer{})
 		}
 	})
 }
@@ -38,10 +38,10 @@ func UnlikeWithoutFaults(r Report, uncompared []string) Report {
 			return
 		}
 		for i := range t.Doubts {
-			t.Doubts[i].DecidedBy = byComparison
+			t.Doubts[i].DecidedBy, t.Doubts[i].needs = byComparison, Needs{}
 		}
 		if t.DecidedBy != "" {
-			t.DecidedBy = byComparison
+			t.setAnswer(answer{text: byComparison})
 		}
 	})
 }
@@ -59,7 +59,7 @@ func CutShort(r Report, since time.Time) Report {
 			t.final = false // for checkDistinct
 			t.Pending = max(t.Pending, t.withdraw(func(f Finding) bool { return f.Kind == WrongCount }))
 			for i := range t.Doubts {
-				if t.Doubts[i].DecidedBy == byCount {
+				if t.Doubts[i].DecidedBy == byCount.text {
 					t.Doubts[i].DecidedBy = "the number of records, once none is pending"
 				}
 			}

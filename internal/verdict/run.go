@@ -213,9 +213,9 @@ func newTopic(run *Run, o *Observed, found *check.Topic, groups []*check.Group, 
 	t.describeScan(run.Log.Scans[o.Topic])
 	t.summarize()
 	if t.isSuspected() {
-		t.DecidedBy = c.decidedBy(DoubtEqual)
+		t.setAnswer(c.decidedBy(DoubtEqual))
 	} else if t.hasUnproven() {
-		t.DecidedBy = t.decidesUnproven()
+		t.setAnswer(t.decidesUnproven())
 	}
 	if q.withMarks {
 		t.marks = newMarks(o.Topic, found, t.Doubts)

@@ -39,13 +39,13 @@ func sharingOf(q Query) Sharing {
 func IsOfSuite(q Query) bool { return sharingOf(q).IsSuite }
 
 // decidesUnproven returns what answers the unproven findings of a suite.
-func (t *Topic) decidesUnproven() string {
-	const byRetries = "letting the producer retry until it has a result"
+func (t *Topic) decidesUnproven() answer {
+	byRetries := answer{text: "letting the producer retry until it has a result"}
 	switch {
 	case t.unproven[Missing] > 0:
 		return either(byRetries, byIdentity(t.Name))
 	case t.unproven[NeverCommitted] > 0:
-		return "committing or aborting each transaction"
+		return answer{text: "committing or aborting each transaction"}
 	}
 	return either(byRetries, byPromise)
 }

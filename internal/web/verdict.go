@@ -27,6 +27,8 @@ type Verdict struct {
 	Text    string         `json:"text"` // all of it, for people
 
 	Warnings []string `json:"warnings,omitempty"` // about a test that has passed
+
+	Needs verdict.Needs `json:"needs,omitzero"` // only if the result is undecided
 }
 
 // A Conclusion is what a run comes to, by its report and by all else that is known of it.
@@ -54,6 +56,9 @@ func (c *Conclusion) Fail(line string) {
 // NewVerdict returns the verdict. Its text ends with the result.
 func NewVerdict(r verdict.Report, c Conclusion) Verdict {
 	v := Verdict{Report: r, Result: c.Result, OK: c.Result == verdict.ResultPassed, Unfired: []Rule{}, Text: verdict.Text(r, c.Result)}
+	if c.Result == verdict.ResultUndecided {
+		v.Needs = verdict.NeedsOf(r)
+	}
 	for _, st := range c.Unfired {
 		v.Unfired = append(v.Unfired, ruleOf(st))
 		v.Text += st.Report() + "\n"

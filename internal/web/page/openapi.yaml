@@ -1170,6 +1170,12 @@ components:
           enum: [passed, undecided, failed]
         ok: {type: boolean, description: Whether the result is passed.}
         warnings: {type: array, description: "With test=true, the warnings about a test that has passed.", items: {type: string}}
+        needs:
+          type: object
+          description: If the result is undecided, the flags in decided_by that a running broker cannot take.
+          properties:
+            identity: {type: boolean, description: "--identity, a flag of the broker."}
+            effects: {type: boolean, description: "--input with --effects, flags of a run that starts the program."}
         unfired: {type: array, description: "With final=true, the fault rules that never fired, without observers.", items: {$ref: "#/components/schemas/Rule"}}
         text: {type: string, description: "All of this as the command prints it, for people."}
         seed: {type: integer, minimum: 0, description: The seed of the fault rules.}
