@@ -1,4 +1,4 @@
-FROM golang:1.26 AS build
+FROM golang:1.27 AS build
 WORKDIR /src
 # This layer is rebuilt only if go.mod or go.sum change.
 COPY go.mod go.sum ./

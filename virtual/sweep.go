@@ -40,7 +40,7 @@ import (
 // With kafka-go, set the writer's Transport, because kafka.NewWriter ignores the DialFunc of its dialer. With Async, WriteMessages
 // returns no error of a send, so the sweep reports missing records.
 //
-// With -race, Go 1.26 may crash in virtual time (golang/go#78156). Use Go 1.27.3 or later, or add -cpu 1.
+// With -race, use Go 1.27.3 or later. Earlier releases may crash in virtual time (golang/go#78156).
 func Sweep(t *testing.T, produce func(ctx context.Context, b *kafkatest.Broker) error, options ...kafkatest.SweepOption) {
 	t.Helper()
 	config, times := configure(options)

@@ -103,7 +103,7 @@ func TestParseErrors(t *testing.T) {
 		"[\n{\"a\":1},\n{\"a\":2},\n{\"a\":\nx}]":  "line 5: invalid JSON: invalid character 'x' looking for beginning of value",
 		"[\n{\"a\":1}\n{\"a\":2}]":                 "line 3: invalid JSON: invalid character '{' after array element",
 		"{\n\"a\":1}\n{\"a\":\n2,\n}":              "line 5: invalid JSON: invalid character '}' looking for beginning of object key string",
-		"[\n{“a”:1}]":                              "line 2: invalid JSON: unexpected '“'",
+		"[\n{“a”:1}]":                              "line 2: invalid JSON: invalid character '“' looking for beginning of object key string",
 		"{\n\"a\":1}\n}":                           "line 3: invalid JSON: a closing bracket without an opening one",
 		kcat[:len(kcat)-1] + `,"key_schema_id":1}`: "line 1: kcat has turned this record from Avro into JSON: print the topic without -s, to keep its bytes",
 		strings.Repeat("a\n", MaxRecords+1):        "more than 5000000 records",

@@ -3,7 +3,6 @@ package text
 import (
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io"
 	"strings"
 	"unicode/utf8"
@@ -20,13 +19,10 @@ func JSONError(s string, start int) *Error {
 	if endsEarly(s[start:]) {
 		return ErrorAt(s, len(strings.TrimRight(s, " \t\r\n")), "the text ends too early")
 	}
-	// The offset is behind the first byte of the wrong character in Go 1.26, and behind its last byte in Go 1.27.
+	// The offset is behind the last byte of the wrong character.
 	at := characterStart(s, start+int(syntax.Offset)-1)
 	if isInvalid(s[at:]) {
 		return ErrorAt(s, at, notUTF8)
-	}
-	if r, size := utf8.DecodeRuneInString(s[at:]); size > 1 { // Go 1.26 would name only its first byte
-		return ErrorAt(s, at, fmt.Sprintf("unexpected %q", r))
 	}
 	return ErrorAt(s, at, syntax.Error())
 }

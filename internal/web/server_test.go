@@ -35,7 +35,7 @@ func TestMaxConnections(t *testing.T) {
 }
 
 func TestTimeouts(t *testing.T) {
-	// Since Go 1.27, net/http leaves a connection with an unread body open for so long, so that the client can read the response.
+	// net/http leaves a connection with an unread body open for so long, so that the client can read the response.
 	const linger = 500 * time.Millisecond
 	const header = "POST /faults HTTP/1.1\r\nHost: localhost\r\nContent-Type: text/plain\r\nContent-Length: 10\r\n"
 	for _, c := range []struct {

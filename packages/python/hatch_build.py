@@ -13,12 +13,12 @@ from hatchling.builders.hooks.plugin.interface import BuildHookInterface
 
 VERSION = os.environ.get("FENCEPOST_VERSION", "0.0.0")
 
-# The binary needs no C library, and macOS 12 as all programs of Go 1.26.
+# The binary needs no C library, and macOS 13 as all programs of Go 1.27.
 TAGS = {
     "linux-amd64": "manylinux_2_17_x86_64.musllinux_1_1_x86_64",
     "linux-arm64": "manylinux_2_17_aarch64.musllinux_1_1_aarch64",
-    "darwin-amd64": "macosx_12_0_x86_64",
-    "darwin-arm64": "macosx_12_0_arm64",
+    "darwin-amd64": "macosx_13_0_x86_64",
+    "darwin-arm64": "macosx_13_0_arm64",
     "windows-amd64": "win_amd64",
 }
 
@@ -27,7 +27,7 @@ class BinaryHook(BuildHookInterface):
     def initialize(self, version, build_data):
         if version == "editable":
             return  # it runs the binary in FENCEPOST_BINARY
-        for tool, name in ("go", "Go 1.26 (https://go.dev/dl)"), ("bash", "bash"):
+        for tool, name in ("go", "Go 1.27 (https://go.dev/dl)"), ("bash", "bash"):
             if not shutil.which(tool):
                 sys.exit(f"fencepost is built from source, which needs {name}: there is no {tool} on the PATH")
         repository = Path(self.root).parent.parent

@@ -1,15 +1,15 @@
 module github.com/fencepostmq/fencepost/integration/go/clients
 
-go 1.26.0
+go 1.27.0
 
 replace github.com/fencepostmq/fencepost => ../../..
 
 require (
-	github.com/IBM/sarama v1.61.1
+	github.com/IBM/sarama v1.63.0
 	github.com/fencepostmq/fencepost v0.0.0-00010101000000-000000000000
 	github.com/rcrowley/go-metrics v0.0.0-20250401214520-65e299d6c5c9
 	github.com/segmentio/kafka-go v0.4.51
-	github.com/twmb/franz-go v1.22.4
+	github.com/twmb/franz-go v1.22.6
 )
 
 require (
@@ -22,8 +22,8 @@ require (
 	github.com/jcmturner/gofork v1.7.6 // indirect
 	github.com/jcmturner/gokrb5/v8 v8.4.4 // indirect
 	github.com/jcmturner/rpc/v2 v2.0.3 // indirect
-	github.com/klauspost/compress v1.21.0 // indirect
-	github.com/pierrec/lz4/v4 v4.2.0 // indirect
+	github.com/klauspost/compress v1.21.1 // indirect
+	github.com/pierrec/lz4/v4 v4.2.1 // indirect
 	github.com/twmb/franz-go/pkg/kadm v1.20.1 // indirect
 	github.com/twmb/franz-go/pkg/kmsg v1.15.3 // indirect
 	go.uber.org/multierr v1.11.0 // indirect

@@ -1,6 +1,6 @@
 module github.com/fencepostmq/fencepost/integration/released/goka
 
-go 1.26.0
+go 1.27.0
 
 require (
 	github.com/IBM/sarama v1.46.3

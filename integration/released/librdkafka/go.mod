@@ -1,5 +1,5 @@
 module github.com/fencepostmq/fencepost/integration/released/librdkafka
 
-go 1.26.0
+go 1.27.0
 
 require github.com/confluentinc/confluent-kafka-go v1.7.0
