@@ -79,6 +79,23 @@ func TestOwnerOfWrite(t *testing.T) {
 	}
 }
 
+// The write comes while the program has only a record of another topic, which is a copy of the order if the program has sent it there.
+func TestWriteAfterOwnTopic(t *testing.T) {
+	for _, isOwn := range []bool{true, false} {
+		l := new(timeline).fetch(0, 0, 1)
+		if isOwn {
+			l.add(trace.Written, trace.Act{Topic: "checked", Writes: true})
+			l.state.Topics = map[string]trace.Topic{"checked": {}}
+		}
+		l.commit(1).add(trace.Fetched, trace.Act{Ranges: map[trace.Partition]trace.Range{{Topic: "checked"}: {End: 1}}}).write(false)
+		l.state.Lives = make([]trace.Life, 1)
+		path := NewRun(l.acts, &l.state).Follow(Record{Partition: orders}, func(a *trace.Act) bool { return a.Kind == trace.Called })
+		if path.MayHaveWritten() != isOwn {
+			t.Errorf("the topic is its own: %v; the write may be for the order: %v", isOwn, path.MayHaveWritten())
+		}
+	}
+}
+
 func TestOnlyRecord(t *testing.T) {
 	payments := trace.Partition{Topic: "payments"}
 	if got := onlyRecord(map[trace.Partition]trace.Range{orders: {First: 4, End: 5}, payments: {First: 2, End: 2}}); got == nil || got.Partition != orders || got.Offset != 4 {

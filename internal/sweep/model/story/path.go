@@ -81,13 +81,14 @@ func (p *Path) namesOnlyOthers(a *trace.Act) bool {
 
 // Follow returns the path of a record. isSink reports whether a write goes to the output that the story is about.
 func (r *Run) Follow(record Record, isSink func(*trace.Act) bool) *Path {
-	f := follower{Run: r, record: record, isSink: isSink, hasRecord: map[int]bool{}, hasOnlyRecord: map[int]bool{}}
+	f := follower{Run: r, record: record, isSink: isSink, hasRecord: map[int]bool{}, hasOnlyRecord: map[int]bool{}, mayHaveCopy: map[int]bool{}}
 	f.commit, f.hasCommit = r.state.CommitPast(record.Partition, record.Offset)
 	path := &Path{record: record, state: r.state, acts: r.acts, end: r.commitTime(record)}
 	for i := range r.acts {
 		act := &r.acts[i]
 		if act.Kind == trace.Fetched {
 			f.hasOnlyRecord[act.Life] = record.CameAlone && recordsIn(act) == 1 && delivers(act, record)
+			f.mayHaveCopy[act.Life] = f.mayHaveCopy[act.Life] || f.fetchesWhereSent(act)
 		}
 		step, ok := f.stepAt(i)
 		if !ok {
@@ -98,6 +99,10 @@ func (r *Run) Follow(record Record, isSink func(*trace.Act) bool) *Path {
 			f.hasRecord[act.Life] = true
 		case Commit:
 			f.isCommitted = true
+		case Request:
+			if act.Kind == trace.Written && step.Took {
+				f.sentTo = append(f.sentTo, act.Topic)
+			}
 		}
 		path.Steps = append(path.Steps, step)
 	}
@@ -115,6 +120,18 @@ type follower struct {
 	isCommitted   bool         // the path has reached that commit
 	hasRecord     map[int]bool // by life: it has fetched the record
 	hasOnlyRecord map[int]bool // by life: its latest fetch had only the record, and it had no other work
+
+	sentTo      []string     // the topics to which the program has written the record
+	mayHaveCopy map[int]bool // by life: it has fetched from one of them since
+}
+
+func (f *follower) fetchesWhereSent(fetch *trace.Act) bool {
+	for p := range fetch.Ranges {
+		if slices.Contains(f.sentTo, p.Topic) {
+			return true
+		}
+	}
+	return false
 }
 
 // stepAt returns act i as a step of the record. ok is false if the path omits the act.
@@ -131,7 +148,7 @@ func (f *follower) stepAt(i int) (step Step, ok bool) {
 	if f.record.Run != "" {
 		step.plainTopic = naming.PlainName(act.Topic, f.record.Run)
 	}
-	isInFlight := f.hasRecord[act.Life] && !f.isCommitted
+	isInFlight := f.hasRecord[act.Life] && !f.isCommitted || f.mayHaveCopy[act.Life]
 	switch {
 	case delivers(act, f.record):
 		step.Role, step.Others = Delivery, recordsIn(act)-1

@@ -200,7 +200,7 @@ func (r *Run) ownerOf(i int, record Record, hasFetched bool) (o owner, others in
 		}
 		return anotherRecord, 0
 	}
-	if f.alone != nil { // only one record was in flight
+	if f.alone != nil && !r.mayBeCopy(f.alone, record) { // only one record was in flight
 		return thisRecordIf(f.alone.Partition == record.Partition && f.alone.Offset == record.Offset), 0
 	}
 	switch {
@@ -212,6 +212,12 @@ func (r *Run) ownerOf(i int, record Record, hasFetched bool) (o owner, others in
 		return unknown, 0
 	}
 	return thisRecord, 0
+}
+
+// mayBeCopy reports whether other may stand for a record, because the program has written its topic, as between two of its steps.
+func (r *Run) mayBeCopy(other *Record, record Record) bool {
+	_, isWritten := r.state.Topics[other.Partition.Topic]
+	return isWritten && other.Partition.Topic != record.Partition.Topic
 }
 
 // recordsByNumber returns the input records of which act i carries a number, such as an amount. If ids name the act's owners, only those count.
