@@ -32,7 +32,11 @@ func apiPublications() {
 	routeOrders(http.StatusCreated, func(_ *http.Request, o newOrder) (any, error) {
 		err := save(insertOrder(o, new(int64)))
 		if err == nil {
-			check(send(eventFor("orders", o)))
+			err := send(eventFor("orders", o))
+			if err != nil && bug == "stalls" { // the row waits for the next start
+				return "created", nil
+			}
+			check(err)
 			check(statement{"DELETE FROM outbox WHERE key = $1", o.Ref}.run())
 		}
 		return "created", err

@@ -17,13 +17,14 @@ import (
 func init() { designs["order-events"], designs["order-rows"] = orderEvents, orderRows }
 
 func orderEvents() {
+	drawKey := keyDrawer()
 	sendEvent := func(kind, ref string, cents int) error {
 		key := ref
 		switch bug {
 		case "own-keys":
 			key = kind + "-" + ref
 		case "random-keys":
-			key = rand.Text()
+			key = drawKey(kind, ref)
 		}
 		return send(event{Topic: name("orders"), Key: key, Value: fmt.Sprintf(`{"type": %q, "ref": %q, "cents": %d}`, kind, ref, cents)})
 	}
@@ -34,6 +35,20 @@ func orderEvents() {
 		return "cancelled", sendEvent("cancelled", r.PathValue("id"), 0)
 	})
 	serve()
+}
+
+// keyDrawer returns random keys. With the file $LUCK, which all runs share, a test decides what chance does in a cell:
+// the events of an order get one partition in its first run, and different ones afterwards.
+func keyDrawer() func(kind, ref string) string {
+	file := os.Getenv("LUCK")
+	if file == "" || os.Getenv("FENCEPOST_CELL") == "none" {
+		return func(string, string) string { return rand.Text() }
+	}
+	if _, err := os.Stat(file); err == nil {
+		return func(kind, ref string) string { return kind + "-" + ref }
+	}
+	check(os.WriteFile(file, nil, 0o600))
+	return func(_, ref string) string { return ref }
 }
 
 func orderRows() {

@@ -98,6 +98,14 @@ func testApplicationBugs(t *testing.T, server sqlServer) {
 	}
 }
 
+// TestOutboxThatNeedsRestart has an API that leaves a row in its outbox after a failed send. The sweep's kill cures that, so a run without it has to follow.
+func TestOutboxThatNeedsRestart(t *testing.T) {
+	tier.Need(t, tier.Full)
+	t.Parallel()
+	args := application{"api-publications", "orders.http"}.args(t, postgres.Get(t), "stalls")
+	wantCells(t, sweepCommand(t, nil, []string{"--only", "produce/before/fatal"}, args), 1, cell.Stalled)
+}
+
 // TestApplicationThatCancels has a route that writes the status cancelled, which is no sign that the application has given up.
 func TestApplicationThatCancels(t *testing.T) {
 	tier.Need(t, tier.Full)

@@ -140,6 +140,13 @@ var correctPrograms = []struct {
 	{"receipts", tier.Full, "its relay sends an equal record again if it could not mark the row as sent", func(t *testing.T) {
 		wantWholePass(t, sweepProcesses(t, []string{"intake", "receipts"}))
 	}},
+	{"two-steps", tier.Full, "it passes updates to itself without a key, through a topic that has one partition in production", func(t *testing.T) {
+		flags := []string{"--input-key=item", "--topic=checked", "--expect=at-least-once", "--allow=*=undecided:prices"}
+		sweepWhole(t, "two-steps", append(flags, prices(t), withTables(t, "thresholds.sql"))...)
+	}},
+	{"reads-back", tier.Full, "it ends by itself, and fails unless partition 0 has all its records", func(t *testing.T) {
+		sweepWhole(t, "reads-back")
+	}},
 	{"steps", tier.Full, "it is in a group but never commits, reads several files in order, and polls a table", func(t *testing.T) {
 		sweepWhole(t, "steps", append(ordersAndPayments(t), "--in-order", withTables(t, "related.sql"))...)
 	}},

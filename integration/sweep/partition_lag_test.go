@@ -40,12 +40,12 @@ func TestPartitionLagOfApplication(t *testing.T) {
 		wantState(t, r, result.Undecided)
 		wantCell(t, r, "worker:fetch/before/lag/POST-orders.partition", cell.Unexpected, "are in different partitions")
 	})
-	t.Run("a random key gets the cell, too", func(t *testing.T) {
+	t.Run("random keys", func(t *testing.T) {
 		tier.Need(t, tier.Full)
 		t.Parallel()
-		if r := sweep(t, "random-keys", "--only=lag", "--list"); len(r.Listed) != 1 {
-			t.Errorf("got the cells %+v, want one", r.Listed)
-		}
+		r := sweep(t, "random-keys", "--only=lag", "--env=LUCK="+filepath.Join(t.TempDir(), "luck"))
+		wantState(t, r, result.Undecided)
+		wantCell(t, r, "worker:fetch/before/lag/POST-orders.partition", cell.Unexpected, "are in different partitions")
 	})
 	t.Run("the order is the key", func(t *testing.T) {
 		tier.Need(t, tier.Full)

@@ -64,6 +64,15 @@ func TestSavedDatabases(t *testing.T) {
 	})
 }
 
+// An array with times, or in batches of any size, differs in each run. So only its elements show a repeat.
+func TestRepeatInArray(t *testing.T) {
+	t.Parallel()
+	checkSweeps(t, each(cell.Duplicated, []recordedSweep{
+		{design: "histories", schema: "arrays.sql", only: list{"offset_commit/before/kill/first"}, says: list{"FAILED", "histories"}},
+		{design: "digests", only: list{"offset_commit/before/kill/first"}, says: list{"FAILED", "invoices"}},
+	}))
+}
+
 // The events of an order share its id and its amount, so only the snapshots show which of them is lost.
 func TestLossAmongEventsOfOneOrder(t *testing.T) {
 	t.Parallel()

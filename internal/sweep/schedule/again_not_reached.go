@@ -21,5 +21,5 @@ var notReached = &reason{
 		mayBeChance := a.baseline.Program == spec.Ends || a.recording.MissedInput || a.trial.Lag.IsByChance
 		return a.result.Outcome == cell.NotReached && mayBeChance
 	},
-	merge: takeAlways,
+	merge: takeUnlessBroken,
 }

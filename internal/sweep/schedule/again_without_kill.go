@@ -14,5 +14,5 @@ var withoutKill = &reason{
 		next.trial.MayKill = false
 		return true
 	},
-	merge: takeAlways,
+	merge: takeUnlessBroken,
 }

@@ -100,16 +100,27 @@ func (r *reason) limit(a attempt) int {
 	return r.times(a)
 }
 
-// merged calls merge, and holds it to the reason's power.
-func (r *reason) merged(s *Scheduler, first, again attempt) attempt {
+// proposed returns what merge makes of two runs, and the power that this takes.
+func (r *reason) proposed(s *Scheduler, first, again attempt) (attempt, power) {
 	merge, own := r.merge, first
 	if merge == nil {
 		merge = takeIfReached
 	}
 	own.result.Problems = slices.Clone(first.result.Problems)
 	a := merge(s, own, again)
-	isAcquitted, isConvicted := first.result.Breaks && !a.result.Breaks, !first.result.Breaks && a.result.Breaks
-	if isAcquitted && r.may&acquit == 0 || isConvicted && r.may&convict == 0 {
+	switch {
+	case a.result.Breaks == first.result.Breaks:
+		return a, confirm
+	case a.result.Breaks:
+		return a, convict
+	}
+	return a, acquit
+}
+
+// merged holds merge to the reason's power.
+func (r *reason) merged(s *Scheduler, first, again attempt) attempt {
+	a, takes := r.proposed(s, first, again)
+	if r.may&takes != takes {
 		a = first
 	}
 	if r.isAboutRun {
@@ -126,7 +137,12 @@ func takeIfReached(_ *Scheduler, first, again attempt) attempt {
 	return again
 }
 
-func takeAlways(_ *Scheduler, _, again attempt) attempt { return again }
+func takeUnlessBroken(_ *Scheduler, first, again attempt) attempt {
+	if first.result.Breaks {
+		return first
+	}
+	return again
+}
 
 // takeIfDamaged takes a further run that has damage to report. Otherwise the cell gets only the damage that the user has allowed.
 func takeIfDamaged(_ *Scheduler, first, again attempt) attempt {

@@ -47,13 +47,9 @@ func TestContractOfReasons(t *testing.T) {
 				first, again := sampleRuns()[firstName], sampleRuns()[againName]
 				s := New(t.Context(), Config{})
 				s.repeated = map[string]bool{}
+				_, takes := r.proposed(s, first, again)
+				hasDone |= takes
 				got := r.merged(s, first, again).result
-				if first.result.Breaks && !got.Breaks {
-					hasDone |= acquit
-				}
-				if !first.result.Breaks && got.Breaks {
-					hasDone |= convict
-				}
 				if got.Seconds != 2 || got.Cell != first.result.Cell {
 					t.Errorf("%s, after %s and %s: the cell is %s, with %v s", r.name, firstName, againName, got.Name(), got.Seconds)
 				}
@@ -63,7 +59,8 @@ func TestContractOfReasons(t *testing.T) {
 			}
 		}
 		if hasDone != r.may {
-			t.Errorf("%s has the power %b, and uses %b", r.name, r.may, hasDone)
+			names := map[power]string{confirm: "confirm", acquit: "acquit", convict: "convict", acquit | convict: "acquit and convict"}
+			t.Errorf("%s may %s, and its merge would %s", r.name, names[r.may], names[hasDone])
 		}
 	}
 }
