@@ -20,13 +20,13 @@ jobs:
     steps:
       - uses: actions/checkout@v7
       - uses: actions/setup-go@v7
-        with: { go-version: "1.26", check-latest: true }
+        with: { go-version: "1.27", check-latest: true }
       - uses: actions/setup-java@v5
-        with: { distribution: temurin, java-version: "17" }
+        with: { distribution: temurin, java-version: "25" }
       - uses: actions/setup-node@v7
-        with: { node-version: "20" }
+        with: { node-version: "26" }
       - uses: actions/setup-python@v7
-        with: { python-version: "3.11" }
+        with: { python-version-file: .python-version }
       - run: .ci/run
       - if: inputs.release
         run: packages/test archives
@@ -45,6 +45,6 @@ jobs:
       - run: git config --global core.autocrlf false # tests compare files byte by byte
       - uses: actions/checkout@v7
       - uses: actions/setup-go@v7
-        with: { go-version: "1.26", check-latest: true }
+        with: { go-version: "1.27", check-latest: true }
       - run: go run ./cmd/fencepost demo
       - run: go test ./...

@@ -31,13 +31,13 @@ jobs:
     steps:
       - uses: actions/checkout@v7
       - uses: actions/setup-go@v7
-        with: { go-version: "1.26", check-latest: true }
+        with: { go-version: "1.27", check-latest: true }
       - uses: actions/setup-java@v5
-        with: { distribution: temurin, java-version: "17" }
+        with: { distribution: temurin, java-version: "25" }
       - uses: actions/setup-node@v7
-        with: { node-version: "20" }
+        with: { node-version: "26" }
       - uses: actions/setup-python@v7
-        with: { python-version: "3.11" }
+        with: { python-version-file: .python-version }
       - uses: mamba-org/setup-micromamba@v2
       - run: .ci/run install
       - run: .ci/full "$STEP" || { [ $? -eq 77 ] && echo "::warning::$STEP has not run, because this machine cannot run it"; }

@@ -25,11 +25,11 @@ jobs:
     steps:
       - uses: actions/checkout@v7
       - uses: actions/setup-go@v7
-        with: { go-version: "1.26", check-latest: true } # go.mod would give 1.26.0, without the fixes since
+        with: { go-version: "1.27", check-latest: true } # go.mod would give 1.27.0, without the fixes since
       - uses: actions/setup-java@v5
-        with: { distribution: temurin, java-version: "17" }
+        with: { distribution: temurin, java-version: "25" }
       - uses: actions/setup-node@v7
-        with: { node-version: "24" }
+        with: { node-version: "26" }
 
       - name: Build everything
         run: |
