@@ -151,6 +151,7 @@ func TestDecompressS2(t *testing.T) {
 	value := strings.Repeat("abcdefgh", 100)
 	value = value[:400] + "X" + value[400:] + "Y" + value
 	plain := fixture.EncodeRecords(fixture.Values(value)...)
+	//lint:ignore SA1019 a client can still write S2
 	compressed := s2.EncodeBest(nil, plain)
 	if got, err := s2.Decode(nil, compressed); err != nil || !bytes.Equal(got, plain) {
 		t.Fatalf("s2 cannot decode its own output: %v", err)

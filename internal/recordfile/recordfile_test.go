@@ -156,14 +156,14 @@ func TestParseBody(t *testing.T) {
 	deep := strings.Repeat("[", 30_000)
 	tooDeep := json.Unmarshal([]byte(deep), new(any)) // its words depend on the version of Go
 	for body, want := range map[string]string{
-		`null`:                                               "",
-		`[{}, {"Value": "a"}]`:                               "null | a",
-		"{\"value\":\"a\"}\n{\"key\":7}":                     "a |  key 7: null",
-		`[{"value": {"id": 1}}]`:                             `{"id": 1}`,
-		`{"value": {"base64": "YQ==", "name": "a"}}`:         `{"base64": "YQ==", "name": "a"}`,
-		`[{"value": "\ud83d\ude42\/\u00fc"}]`:                "🙂/ü",
-		`[{"headers": {"b": "1", "a": 2, "b": null}}]`:       " b=1 a=2 b=null: null",
-		`[{"partition": -2, "time": null, "headers": null}]`: "null",
+		`null`:                           "",
+		`[{}, {"Value": "a"}]`:           "null | a",
+		"{\"value\":\"a\"}\n{\"key\":7}": "a |  key 7: null",
+		`[{"value": {"id": 1}}]`:         `{"id": 1}`,
+		`{"value": {"base64": "YQ==", "name": "a"}}`:                                   `{"base64": "YQ==", "name": "a"}`,
+		`[{"value": "\ud83d\ude42\/\u00fc"}]`:                                          "🙂/ü",
+		`[{"headers": {"b": "1", "a": 2, "b": null}}]`:                                 " b=1 a=2 b=null: null",
+		`[{"partition": -2, "time": null, "headers": null}]`:                           "null",
 		`{"time": "2026-01-02 04:04:05.5+01:00"} {"time": "2026-01-02T03:04:05+0000"}`: "null at 2026-01-02T03:04:05.5Z | null at 2026-01-02T03:04:05Z",
 
 		kcat: described,
