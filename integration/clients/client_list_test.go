@@ -50,7 +50,7 @@ var stockClients = []*client{
 	{name: "kafka-go", installed: "clients/bin/kafka-go", argv: []string{"@clients/bin/kafka-go"}, codecs: allCodecs, missing: "idempotence", groups: classicProtocol},
 	{name: "aiokafka", installed: "python/stamp", argv: python("aiokafka"), codecs: allCodecs, groups: classicProtocol, pipelined: true},
 	{name: "kafka-python", installed: "python/stamp", argv: python("kafka_python"), codecs: allCodecs, groups: classicProtocol},
-	{name: "@platformatic/kafka", isSlow: true, installed: "clients/node/stamp", argv: []string{"node", "node/platformatic.js"}, env: []string{"NODE_PATH=@clients/node/node_modules"}, codecs: []string{"none", "gzip", "snappy", "lz4"}, groups: bothProtocols, readsAgain: true, failsOnNewLeader: true, endsOnRebalance: true},
+	{name: "@platformatic/kafka", isSlow: true, installed: "clients/node/stamp", argv: []string{"node", "node/platformatic.js"}, env: []string{"NODE_PATH=@clients/node/node_modules"}, codecs: allCodecs, groups: bothProtocols, readsAgain: true, failsOnNewLeader: true, endsOnRebalance: true},
 	{name: "confluent-kafka-go", installed: "clients/bin/confluent-kafka-go", argv: []string{"@clients/bin/confluent-kafka-go"}, codecs: allCodecs, groups: bothProtocols},
 	{name: "rust-rdkafka", compiles: true, installed: "clients/rust/debug/client", argv: []string{"@clients/rust/debug/client"}, codecs: allCodecs, groups: bothProtocols},
 	{name: "@confluentinc/kafka-javascript", compiles: true, installed: "clients/node-confluent/stamp", argv: []string{"node", "node-confluent/confluent.js"}, env: []string{"NODE_PATH=@clients/node-confluent/node_modules"}, codecs: allCodecs[:4], groups: bothProtocols},
