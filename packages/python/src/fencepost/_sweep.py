@@ -1,7 +1,5 @@
 """Runs the command fencepost sweep for a test."""
 
-from __future__ import annotations
-
 import json
 import os
 import shlex
