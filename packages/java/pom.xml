@@ -31,7 +31,7 @@
 
   <properties>
     <revision>0.0.0</revision>
-    <junit.version>5.14.4</junit.version>
+    <junit.version>5.14.5</junit.version>
     <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
   </properties>
@@ -72,6 +72,24 @@
       </plugins>
     </pluginManagement>
     <plugins>
+      <plugin>
+        <artifactId>maven-enforcer-plugin</artifactId>
+        <version>3.7.0</version>
+        <executions>
+          <execution>
+            <goals>
+              <goal>enforce</goal>
+            </goals>
+            <configuration>
+              <rules>
+                <requireMavenVersion>
+                  <version>3.10</version>
+                </requireMavenVersion>
+              </rules>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
       <!-- It writes the version into the POMs that are installed. -->
       <plugin>
         <groupId>org.codehaus.mojo</groupId>
