@@ -19,11 +19,8 @@ func TestDefaultProducers(t *testing.T) {
 	tier.Need(t, tier.Full)
 	t.Parallel()
 	// These clients fail a send with this error if a Produce gets no response. kafkajs uses up its retries on the
-	// connection that does not respond, and @platformatic/kafka does not retry a request that has timed out.
-	errorAfterDrop := map[string]string{
-		"kafkajs":      "KafkaJSNumberOfRetriesExceeded",
-		"platformatic": "Request timed out",
-	}
+	// connection that does not respond.
+	errorAfterDrop := map[string]string{"kafkajs": "KafkaJSNumberOfRetriesExceeded"}
 	for client, producer := range plainProducers {
 		t.Run(client, func(t *testing.T) {
 			t.Parallel()
