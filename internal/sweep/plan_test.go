@@ -123,7 +123,7 @@ func TestParallelism(t *testing.T) {
 // TestGentleCells has sweeps that must not get the cells with a second instance, bad input and so on.
 func TestGentleCells(t *testing.T) {
 	usual := trial.Profile{Workload: ended.Workload{Produces: 3, Commits: 3}, Inputs: []string{"orders"}, Group: trial.DynamicGroup, Records: faults.EnoughRecords, Partitions: 2, HasWords: true}
-	const all = "partition-error pause handover join overtaken ahead alone tombstone garbage gaps mid-poll"
+	const all = "metadata partition-error disconnect loading pause handover join overtaken ahead alone tombstone garbage gaps mid-poll"
 	for name, c := range map[string]struct {
 		change    func(*trial.Profile)
 		selection Selection
@@ -132,14 +132,14 @@ func TestGentleCells(t *testing.T) {
 		"a member of a group":       {func(*trial.Profile) {}, Selection{}, all},
 		"kills are skipped":         {func(*trial.Profile) {}, Selection{Skip: []string{"kill"}}, ""},
 		"a real cluster":            {func(profile *trial.Profile) { profile.Upstream = true }, Selection{Only: []string{"*", "gaps"}}, "gaps"},
-		"one instance":              {func(profile *trial.Profile) { profile.Instances = 1 }, Selection{}, "partition-error overtaken ahead alone tombstone garbage gaps mid-poll"},
-		"a static member":           {func(profile *trial.Profile) { profile.Group = trial.StaticGroup }, Selection{}, "partition-error overtaken ahead alone tombstone garbage gaps mid-poll"},
+		"one instance":              {func(profile *trial.Profile) { profile.Instances = 1 }, Selection{}, "metadata partition-error disconnect loading overtaken ahead alone tombstone garbage gaps mid-poll"},
+		"a static member":           {func(profile *trial.Profile) { profile.Group = trial.StaticGroup }, Selection{}, "metadata partition-error disconnect loading overtaken ahead alone tombstone garbage gaps mid-poll"},
 		"no commits":                {func(profile *trial.Profile) { profile.Commits = 0 }, Selection{Only: []string{"handover", "join"}}, "handover"},
 		"two static members":        {func(profile *trial.Profile) { profile.Group, profile.Instances = trial.StaticGroup, 2 }, Selection{}, strings.Replace(all, "join", "join side-by-side", 1)},
-		"no group":                  {func(profile *trial.Profile) { profile.Group, profile.Commits = trial.NoGroup, 0 }, Selection{}, "partition-error tombstone garbage gaps mid-poll"},
-		"an aggregate":              {func(profile *trial.Profile) { profile.HasTotals, profile.HasWords = true, false }, Selection{}, "partition-error pause handover join overtaken mid-poll"},
-		"one partition":             {func(profile *trial.Profile) { profile.Partitions = 1 }, Selection{}, "pause overtaken ahead alone tombstone garbage gaps mid-poll"},
-		"a member of a share group": {func(profile *trial.Profile) { profile.Commits, profile.Acknowledges = 0, 3 }, Selection{}, "pause overtaken tombstone garbage gaps mid-poll"},
+		"no group":                  {func(profile *trial.Profile) { profile.Group, profile.Commits = trial.NoGroup, 0 }, Selection{}, "metadata partition-error disconnect tombstone garbage gaps mid-poll"},
+		"an aggregate":              {func(profile *trial.Profile) { profile.HasTotals, profile.HasWords = true, false }, Selection{}, "metadata partition-error disconnect loading pause handover join overtaken mid-poll"},
+		"one partition":             {func(profile *trial.Profile) { profile.Partitions = 1 }, Selection{}, "metadata disconnect loading pause overtaken ahead alone tombstone garbage gaps mid-poll"},
+		"a member of a share group": {func(profile *trial.Profile) { profile.Commits, profile.Acknowledges = 0, 3 }, Selection{}, "metadata pause overtaken tombstone garbage gaps mid-poll"},
 	} {
 		profile := usual
 		c.change(&profile)

@@ -15,8 +15,16 @@ func badRecordCells(name string) func(*trial.Profile) ([]trial.Trial, []trial.Un
 		case profile.Commits+profile.TxnCommits == 0:
 			return nil, trial.NotTried("bad input"+profile.OfProcess(), "it commits no offsets, so nothing shows whether it gets past a record", "")
 		}
-		t := profile.Request.Trial(profile.Request.Route, trial.NewHit(cell.Before, name, "", ""), trial.Point{}).Named("input", cell.Before)
-		t.Topics = profile.Inputs
-		return []trial.Trial{t}, nil
+		return onceForTopics(profile, "input", name), nil
 	}
+}
+
+// onceForTopics returns a scripted cell for a consumer of an application, unless an earlier request has it for the same topics.
+func onceForTopics(profile *trial.Profile, api, fault string) []trial.Trial {
+	if !profile.Process.IsNew {
+		return nil
+	}
+	t := profile.Request.Trial(profile.Request.Route, trial.NewHit(cell.Before, fault, "", ""), trial.Point{}).Named(api, cell.Before)
+	t.Topics = profile.Inputs
+	return []trial.Trial{t}
 }

@@ -51,8 +51,11 @@ func badInputFault(name string, value []byte) *Fault {
 			p.Finish()
 		},
 		Cause: func(e *cause.Evidence) *cause.Cause {
-			if !e.IsLoss() || e.Commit == nil || e.CommitsEarly() {
+			if !e.IsLoss() || e.Commit == nil {
 				return nil
+			}
+			if e.CommitsEarly() && !e.HasGoneOnWithout() {
+				return nil // the record may still have waited behind the bad one
 			}
 			if e.Commit.Seconds < e.Rec.StartOfFault() {
 				return nil // it was committed before the bad record came

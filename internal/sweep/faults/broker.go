@@ -37,6 +37,21 @@ var disconnectFault = &Fault{
 	},
 }
 
+// metadataFault needs a later batch, which shows what the client has forgotten. The waves of the input cause one.
+var metadataFault = &Fault{
+	Name: cell.Metadata, Class: cell.ClassFailure, Needs: trial.NeedsWrite, Moment: "a Metadata response lacked a topic", Tried: "a topic that Metadata briefly lacks",
+	Applies: never, Script: playRule, Slow: true, Lenient: always, Wrong: damage,
+	// Some clients fail a send at once then, and others give up while their batches are rejected.
+	Parts: func(c cell.Cell) []cell.Cell {
+		return []cell.Cell{c.WithFault(c.API, cell.Before, cell.Fatal), c.WithFault(c.API, cell.Before, cell.Outage)}
+	},
+	Cells: func(profile *trial.Profile) ([]trial.Trial, []trial.Untried) {
+		first := profile.ProduceTarget()
+		first.Requests = min(1, first.Requests)
+		return profile.Trials(first, cell.After, cell.Metadata, ended.HideAction), nil
+	},
+}
+
 var outageFault = &Fault{
 	Name: cell.Outage, Class: cell.ClassFailure, Needs: trial.NeedsWrite, Moment: "the partitions had no leader for 3 s", Tried: failedWrites, Script: playRule, Slow: true,
 	Applies:   produces,

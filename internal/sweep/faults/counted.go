@@ -27,6 +27,7 @@ var nouns = map[string]Noun{
 
 	faultSigterm:  {"SIGTERM", "SIGTERMs"},
 	FaultBacklog:  {"a backlog", "backlogs"},
+	faultLoading:  {"a restart while the coordinator loads", "restarts while the coordinator loads"},
 	faultGaps:     {"gaps in the offsets", "inputs with gaps in the offsets"},
 	cell.Resent:   {"an event sent again", "events sent again"},
 	faultAborted:  {"an aborted input record", "aborted input records"},

@@ -26,9 +26,11 @@ var table = []*Fault{
 	killFault,
 	fatalFault,
 	disconnectFault,
+	metadataFault,
 	outageFault,
 	onePartitionFault,
 	partitionErrorFault,
+	fetchDisconnectFault,
 	endTxnErrorFault,
 	endTxnDisconnectFault,
 	rejectedCommitFault,
@@ -41,6 +43,7 @@ var table = []*Fault{
 	rebalanceFault,
 	sigtermFault,
 	backlogFault,
+	loadingFault,
 	disturbFault,
 	abortedFault,
 	pauseFault,
@@ -168,7 +171,6 @@ var damage = []cell.Outcome{cell.Lost, cell.HalfDone, cell.Unexpected, cell.Dupl
 var endedFaults = []*Fault{
 	{Name: cell.Drop, Class: cell.ClassFailure, Verb: "met", Moment: "a drop {}", Tried: failedWrites, Slow: true},
 	{Name: cell.Retriable, Class: cell.ClassFailure, Verb: "met", Moment: "a retriable error {}", Tried: failedWrites},
-	{Name: cell.Metadata, Class: cell.ClassFailure, Moment: "a Metadata response lacked a topic", Tried: "a topic that Metadata briefly lacks"},
 	{Name: cell.Delay, Class: cell.ClassFailure, Verb: "met", Moment: "a delay {}", Tried: "slow responses"},
 	{
 		Name: cell.LongOutage, Class: cell.ClassFailure, Verb: "met", Moment: "a long outage {}", Tried: "an outage until the client gives up",

@@ -92,6 +92,7 @@ func playOvertaken(p *play.Player) {
 		s.Target.Kill()
 		p.Trap.Drop()
 	} else {
+		p.Rec.IsSpared = true
 		p.Trap.Release()
 	}
 	p.Reach()

@@ -172,7 +172,7 @@ func (f *finisher) isOver(step pace.Step, v, after *stage.Snapshot) bool {
 	_, s.HadFailure = p.lastFailure(after)
 	switch pace.AfterStop(step, s, p.Base.Pace) {
 	case pace.EndStuck:
-		p.Rec.Stalled = v.Idle
+		p.noteStall(v)
 		p.end(recording.Stuck, "the program does not get on")
 	case pace.EndHung:
 		p.timeOut(v)
@@ -183,11 +183,17 @@ func (f *finisher) isOver(step pace.Step, v, after *stage.Snapshot) bool {
 		case pace.Recheck:
 			p.Rec.Rechecked, p.Rec.Unsaved = true, v.Unsaved()
 		default:
-			p.Rec.Stalled = v.Idle
+			p.noteStall(v)
 		}
 		return false
 	}
 	return true
+}
+
+// noteStall keeps what a snapshot shows about a program that does not get on.
+func (p *Player) noteStall(v *stage.Snapshot) {
+	polled := v.Current(p.Stage.Reader.Number).Polled
+	p.Rec.Stalled, p.Rec.HasStoppedFetching = v.Idle, !polled.IsZero() && v.Taken.Sub(polled) > v.Idle/2
 }
 
 // lookLast reads all outputs after the program has ended.

@@ -127,6 +127,14 @@ func (q *RequestPlayer) awaitUp() {
 	}
 }
 
+// AwaitEntrance waits until the application takes requests, even if a consumer is not ready.
+func (q *RequestPlayer) AwaitEntrance() {
+	q.await(func(*stage.Snapshot) bool { return q.closed() == "" })
+}
+
+// AwaitCommits waits until the consumers have committed the records of the earlier requests, if they do so without faults.
+func (q *RequestPlayer) AwaitCommits() { q.awaitCommits(q.Base.Pace.Commits) }
+
 func (q *RequestPlayer) closed() string { return q.entrance.Closed(q.Stage.Context()) }
 
 // exchange sends a request, and calls settle to wait for its effects.

@@ -200,7 +200,15 @@ var causes = []claim{
 		return e.Trace.HasReadAgain() && e.has(is(trace.Committed), func(a trace.Act) bool { return a.Error == e.words[1] })
 	}),
 
+	says(`the consumer did not begin at the committed offset after an OffsetFetch had failed`, func(e *evidence) bool {
+		return e.Trace.Requests[kmsg.OffsetFetch].Arrived > 1 && e.restarts() != nil && len(e.Trace.Commits) > 0
+	}),
+
 	// Repeats.
+	says(`the client fetched the record again after its leader had changed`, ofRecord(func(r record) bool {
+		return r.isReadAgain() && r.fetches[0].Life == r.fetches[len(r.fetches)-1].Life
+	})),
+	says(`an OffsetFetch did not wait for a pending transaction`, func(e *evidence) bool { return len(e.Trace.Unstable) > 0 && e.Trace.HasReadAgain() }),
 	says(`after a restart, the program has read old records again and has written for them`, func(e *evidence) bool {
 		return e.Trace.HasReadAgain() && len(e.Trace.Commits) == 0 && e.then(e.restarts(), e.isToSink, e.isStored)
 	}),

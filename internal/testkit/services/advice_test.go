@@ -44,6 +44,7 @@ var advice = []struct {
 
 	{"hold later records back until the retry", func(d *design) bool { return d.OnFailure == retriesBehind || d.OnFailure == retriesAside }},
 	{"make the effect idempotent", repeatsWork},
+	{"repeat only what has failed", repeatsWork},
 	{"send an Idempotency-Key", repeatsWork},
 	{"a call that fails may have had its effect", repeatsWork},
 	{"commit the offsets in the transaction that writes the output", repeatsWork},

@@ -107,7 +107,7 @@ func TestRepeat(t *testing.T) {
 
 func TestList(t *testing.T) {
 	r := sweepDesign(t, plain(design{Latest: true}), func(o *sweep.Options) { o.List = true })
-	for _, want := range []string{"has 27 cells; none was run", "compared   calls POST /charges", `the connection was cut after "POST /charges"`} {
+	for _, want := range []string{"has 29 cells; none was run", "compared   calls POST /charges", `the connection was cut after "POST /charges"`} {
 		if !r.Passed() || len(r.Cells) > 0 || !strings.Contains(r.String(), want) {
 			t.Fatalf("want %q:\n%s", want, r)
 		}

@@ -96,6 +96,9 @@ func errorOf(resp kmsg.Response) error {
 	if r, ok := resp.(*kmsg.AddOffsetsToTxnResponse); ok {
 		return kerr.ErrorForCode(r.ErrorCode)
 	}
+	if r, ok := resp.(*kmsg.OffsetFetchResponse); ok && r.ErrorCode != 0 {
+		return kerr.ErrorForCode(r.ErrorCode)
+	}
 	code, _ := simtest.ErrorCode(resp, 0)
 	return kerr.ErrorForCode(code)
 }

@@ -15,7 +15,7 @@ func main() {
 	session, err := kgo.NewGroupTransactSession(
 		kgo.SeedBrokers(strings.Split(os.Getenv("KAFKA_BOOTSTRAP_SERVERS"), ",")...), kgo.AllowAutoTopicCreation(),
 		kgo.ConsumerGroup("copier"), kgo.ConsumeTopics("orders"), kgo.FetchIsolationLevel(kgo.ReadCommitted()),
-		kgo.TransactionalID("copier"), kgo.DefaultProduceTopic("invoices"),
+		kgo.TransactionalID("copier"+os.Getenv("INSTANCE")), kgo.DefaultProduceTopic("invoices"),
 	)
 	check(err)
 	_, _, err = session.Client().ProducerID(ctx) // aborts the transaction of an earlier process

@@ -50,7 +50,7 @@ func (e *Evidence) Find(special func(*Evidence) *Cause, moment string) *Cause {
 	case e.IsLoss():
 		return e.withContext(e.causeOfLoss())
 	case e.IsRepeat():
-		return e.withContext(e.causeOfRepeat())
+		return e.withContext(cmp.Or(e.repeatOfFinishedWork(), e.causeOfRepeat()))
 	}
 	return e.withContext(e.CauseOfDifference())
 }
@@ -79,22 +79,28 @@ func (e *Evidence) specificCause(special func(*Evidence) *Cause) *Cause {
 	if e.isGuess() && !e.IsLoss() && !mayHaveRepeated {
 		return e.CauseOfDifference() // a wrong amount may look like a duplicate, but nothing was done twice
 	}
-	if c := cmp.Or(e.passedInRetryTopic(), e.droppedWithPoll()); c != nil {
+	if c := cmp.Or(e.passedInRetryTopic(), e.beganAtEnd(), e.droppedWithPoll()); c != nil {
 		return c
 	}
 	if e.IsLoss() && e.hasSeveralGroups() {
 		// A commit before the write proves nothing here, because it may be the other group's.
 		return cmp.Or(e.partialTransaction(), e.afterFailure(), e.ofAllGroups(special), &Cause{Text: e.Missing()})
 	}
-	if c := cmp.Or(e.partialTransaction(), e.droppedAtFailure(), e.neverHandled()); c != nil {
-		return c
-	}
 	var c *Cause
 	if special != nil && e.Finding.Kind != compare.Moved {
 		c = special(e)
 	}
+	if c != nil && c.Mistake == ResetsPosition {
+		return c // the causes below would blame auto.offset.reset, or a position that the program has kept
+	}
+	if first := cmp.Or(e.partialTransaction(), e.droppedAtFailure(), e.neverHandled()); first != nil {
+		return first
+	}
 	if lost := e.afterLostCommit(); lost != nil {
 		return lost.withNoteOf(c, lost.Text+"; to do: "+lost.Advice)
+	}
+	if unstable := e.afterUnstableFetch(); unstable != nil {
+		return unstable.withNoteOf(c, "the program repeats the work of a pending transaction: it does not ask for stable offsets")
 	}
 	if kept := e.keptPosition(); kept != nil {
 		return kept.withNoteOf(c, "the program repeats work when it gets a partition back: it reads records again that are committed")

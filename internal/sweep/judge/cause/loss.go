@@ -68,8 +68,12 @@ func (e *Evidence) droppedAtFailure() *Cause {
 		return nil // a group without a commit loses the record only by starting at the end
 	}
 	isFailedWrite := func(s *story.Step) bool { return s.ToSink && (s.Error != "" || s.Fault == string(dependency.Cut)) }
-	if !e.Path.Has(isFailedWrite) {
+	failed := e.Path.Find(isFailedWrite)
+	if failed == nil {
 		return nil
+	}
+	if e.hasExitedAt(failed) {
+		return nil // the next process has not come back to the record
 	}
 	if e.ofRelay() != nil {
 		return nil // the write was a relay's, not the consumer's
@@ -108,7 +112,7 @@ func (e *Evidence) neverHandled() *Cause {
 	storesOwnPosition := len(t.Groups) == 0 && t.Requests[kmsg.OffsetFetch].Arrived == 0 // for example in its database
 	if restartedPastRecord && storesOwnPosition {
 		return &Cause{
-			Text: e.Missing() + ", because the consumer began at a later offset after the restart", Mistake: CommitsEarly,
+			Text: e.Missing() + ", because the consumer began at a later offset after the restart", Mistake: CommitsEarly, Reach: UnlessLate,
 			Advice: "do not store the position before the work is done",
 		}
 	}
@@ -152,7 +156,7 @@ func (e *Evidence) Skipped() *Cause {
 const SetEarliest = "set auto.offset.reset=earliest (fromBeginning: true in kafkajs, OffsetOldest in sarama)"
 
 // JoinGroup is the advice for a consumer that has no offsets, and begins at the end.
-const JoinGroup = "give the consumer a group that begins at the earliest offset, and commit each offset after its work: without one, a start may skip records"
+const JoinGroup = "give the consumer a group that begins at the earliest offset, and commit each offset after its work: without one, a start may skip records. If it stores its own positions, begin at the earliest offset where it has none"
 
 // FailedBefore reports whether the process that has committed the record knew of a failed write then. Without a commit, any process counts.
 func (e *Evidence) FailedBefore() bool {
@@ -339,20 +343,17 @@ func (e *Evidence) callFailedBeforeCommit() bool {
 // commitsAtExit reports whether a process has had a failure, has stored nothing more, and has committed the record and exited.
 // A consumer with auto-commit does that if an exception closes it.
 func (e *Evidence) commitsAtExit() bool {
-	if e.Commit == nil || e.Rec.Life(e.Commit.Life).End != lifecycle.Exited {
+	if e.Commit == nil {
 		return false
 	}
 	failed := e.Path.Find(func(s *story.Step) bool { return s.IsFailedRequest() && s.Life == e.Commit.Life })
-	if failed == nil {
-		return false
-	}
-	for _, a := range e.Rec.Acts {
-		isStored := a.Writes && a.Applied
-		if isStored && a.Life == e.Commit.Life && a.Seconds > failed.Ended {
-			return false // the process has gone on with its work
-		}
-	}
-	return true
+	return failed != nil && e.hasExitedAt(failed)
+}
+
+// hasExitedAt reports whether a process has stored nothing after a failed step, and has exited.
+func (e *Evidence) hasExitedAt(failed *story.Step) bool {
+	goesOn := func(a trace.Act) bool { return a.Writes && a.Applied && a.Life == failed.Life && a.Seconds > failed.Ended }
+	return e.Rec.Life(failed.Life).End == lifecycle.Exited && !slices.ContainsFunc(e.Rec.Acts, goesOn)
 }
 
 // wentOn returns the cause for a program that has ignored a failed Produce.

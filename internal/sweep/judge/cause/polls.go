@@ -35,6 +35,19 @@ func (e *Evidence) Overtaken() *Cause {
 	}
 }
 
+// HasGoneOnWithout reports whether the process that has committed the record has written a later one of its partition.
+func (e *Evidence) HasGoneOnWithout() bool {
+	isLater := func(input int) bool {
+		at := e.Rec.Fed[input]
+		return at.Partition == e.Input.Partition && at.Offset > e.Input.Offset
+	}
+	isSink := recording.WritesTo(e.Finding.Sink, e.Rec.Name)
+	return e.committerGotRecord() && slices.ContainsFunc(e.Rec.Acts, func(a trace.Act) bool {
+		isStored := a.Applied && a.Writes && isSink(&a)
+		return isStored && a.Life == e.Commit.Life && slices.ContainsFunc(a.Inputs, isLater)
+	})
+}
+
 // outlastsCommit reports whether a step shows that the process was still at work on the record when it committed.
 func (e *Evidence) outlastsCommit(s *story.Step) bool {
 	return s.Role == story.Request && s.Life == e.Commit.Life && s.Ended > e.Commit.Seconds

@@ -36,13 +36,15 @@ type Recording struct {
 	Failures int    // exits in a row without any work, before the last
 	Crashing string `json:",omitempty"` // the process that has made those, if it has a name
 
-	Stalled    time.Duration `json:",omitempty"` // how long the program had been silent when the sweep ended it for that
-	Silence    time.Duration `json:",omitempty"` // the same before its last stop
-	Terminated bool          `json:",omitempty"` // that stop was SIGTERM, and no exit of its own
-	Killed     bool          `json:",omitempty"` // because it had committed a record after its write had failed
-	Hidden     bool          `json:",omitempty"` // the run has not come to its end, and an open transaction hides outputs
-	Waited     time.Duration `json:",omitempty"` // for the transactions of a dead process
-	Aborted    bool          `json:",omitempty"` // the sweep has aborted such a transaction without being asked to
+	Stalled            time.Duration `json:",omitempty"` // how long the program had been silent when the sweep ended it for that
+	Silence            time.Duration `json:",omitempty"` // the same before its last stop
+	Terminated         bool          `json:",omitempty"` // that stop was SIGTERM, and no exit of its own
+	Killed             bool          `json:",omitempty"` // because it had committed a record after its write had failed
+	IsSpared           bool          `json:",omitempty"` // the cell has had no reason for its kill, and has only delayed a request
+	HasStoppedFetching bool          `json:",omitempty"` // the consumer has sent no Fetch in the second half of its stall
+	Hidden             bool          `json:",omitempty"` // the run has not come to its end, and an open transaction hides outputs
+	Waited             time.Duration `json:",omitempty"` // for the transactions of a dead process
+	Aborted            bool          `json:",omitempty"` // the sweep has aborted such a transaction without being asked to
 
 	KilledAfter time.Duration `json:",omitempty"` // the SIGTERM that is the fault of the cell, because the process had not ended
 	Failing     *trace.Streak `json:",omitempty"` // the error that the program kept getting when the sweep ended it
@@ -261,6 +263,14 @@ func (r *Recording) AddedFault() string {
 		return ""
 	}
 	return ", and the sweep killed it " + r.KilledAfter.String() + " later"
+}
+
+// Happened returns the cell that describes the run, which may have less than its plan.
+func (r *Recording) Happened() cell.Cell {
+	if r.IsSpared {
+		return r.Cell.WithFault(r.Cell.API, r.Cell.Phase, cell.Delay)
+	}
+	return r.Cell
 }
 
 // StartOfFault returns the time in the timeline of the first fault, or 0 if there is none.

@@ -22,6 +22,7 @@ func (t *Trace) fetchingLocked(l *Life, tp Partition, offset int64) {
 func (t *Trace) fetchedLocked(x *exchange, req *kmsg.FetchRequest) Event {
 	resp, ok := x.reply.Response.(*kmsg.FetchResponse)
 	l := &t.state.Lives[x.life]
+	l.Polled = time.Now()
 	if !ok || l.Ended || x.req.Conn.DropsResponses() {
 		return Event{}
 	}

@@ -50,6 +50,22 @@ func (t *Trace) keepFateLocked(x *exchange, c wire.Commit) {
 	}
 }
 
+// unstableLocked records the pending offsets that a response hides, because the request has not asked to wait for their transaction.
+func (t *Trace) unstableLocked(x *exchange, req *kmsg.OffsetFetchRequest) {
+	resp, ok := x.reply.Response.(*kmsg.OffsetFetchResponse)
+	if !ok || req.RequireStable {
+		return
+	}
+	for _, o := range wire.FetchedOffsets(req, resp) {
+		r := reader{o.Group, Partition(o.TopicPartition)}
+		for _, offsets := range t.pending {
+			if pending, isPending := offsets[r]; isPending && pending > o.Offset {
+				t.state.Unstable = add(t.state.Unstable, Commit{r.partition, pending, r.group, x.life, t.events.seconds(x.arrived)})
+			}
+		}
+	}
+}
+
 // expiredLocked records the offsets with a retention time that a response lacks, and returns an event if there are any.
 func (t *Trace) expiredLocked(x *exchange, req *kmsg.OffsetFetchRequest) (e Event) {
 	resp, ok := x.reply.Response.(*kmsg.OffsetFetchResponse)

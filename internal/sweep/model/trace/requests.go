@@ -86,6 +86,7 @@ func (t *Trace) endLocked(x *exchange) {
 		t.createdLocked(x, body)
 	case *kmsg.OffsetFetchRequest:
 		t.askedLocked(body)
+		t.unstableLocked(x, body)
 		e = t.expiredLocked(x, body)
 	case *kmsg.EndTxnRequest:
 		e = t.endedTxnLocked(x, body)

@@ -35,6 +35,8 @@ type State struct {
 	Errors   []BrokerError    `json:",omitempty"` // the first ones after the fault
 	Rejected []RejectedCommit `json:",omitempty"` // the first ones
 	Expired  []ExpiredOffset  `json:",omitempty"` // the first ones
+	// Unstable has the first offsets that were pending in a transaction while a life has asked for them without RequireStable.
+	Unstable []Commit `json:",omitempty"`
 	// CommitLag is the longest time from a fetch to its commit.
 	CommitLag time.Duration
 	Survivors []Survivor
@@ -81,6 +83,7 @@ type Life struct {
 	Members   []Member
 	Positions map[Partition]Position // of the partitions that it fetches
 	Delivered time.Time              `json:"-"` // when it last got records
+	Polled    time.Time              `json:"-"` // when its last Fetch has ended, also one without records
 }
 
 // A Member is a membership in a group.
@@ -209,6 +212,26 @@ func (s *State) Abandoned() (ids []string) {
 // Reads reports whether any life has fetched from a partition.
 func (s *State) Reads(p Partition) bool {
 	return slices.ContainsFunc(s.Lives, func(l Life) bool { _, ok := l.Positions[p]; return ok })
+}
+
+// HasIgnoredCommit reports whether a life has begun to read a partition elsewhere than at the offset that an earlier life had left.
+// It is false if several groups read the partition.
+func (s *State) HasIgnoredCommit(p Partition) bool {
+	if len(s.Inputs[p].Groups) != 1 {
+		return false
+	}
+	for i, life := range s.Lives {
+		committed := int64(0)
+		for _, c := range s.Commits {
+			if c.Partition == p && c.Life < i {
+				committed = c.Offset
+			}
+		}
+		if at, reads := life.Positions[p]; reads && committed > 0 && at.First != committed {
+			return true
+		}
+	}
+	return false
 }
 
 // IsShareConsumer reports whether the program reads as a member of a share group.

@@ -191,6 +191,11 @@ func (k *Kafka) Rebalance() (groups []string) {
 	return groups
 }
 
+// MoveLeader gives a partition a new leader. A single broker takes over from itself, in a new epoch.
+func (k *Kafka) MoveLeader(p trace.Partition) {
+	k.Server.Faults.Cluster.MoveLeaderOf(wire.TopicPartition(p))
+}
+
 // GroupState returns the state of a group as Kafka names it, such as Stable, or "" if there is none.
 func (k *Kafka) GroupState(name string) string {
 	groups, err := k.Broker.Groups(k.status.Context())

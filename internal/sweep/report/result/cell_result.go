@@ -1,6 +1,7 @@
 package result
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -45,6 +46,7 @@ type CellResult struct {
 	compared   bool                 // the outcome is that of the comparison
 	hasAdvice  bool                 // see HasAdvice
 	addedFault string               // see Recording.AddedFault
+	happened   cell.Cell            // see Recording.Happened; the zero value in an earlier report
 	notes      []note.Note          // for the result of the sweep
 	untried    []trial.Untried      // the same
 	tooShort   *ended.TooShort      // nil unless its fault has ended before the client's timeout
@@ -56,13 +58,14 @@ type CellResult struct {
 // Judge decides whether a run breaks its cell, and why. It has no clock and no I/O.
 func Judge(r *recording.Recording, b *baseline.Baseline, policy Policy) CellResult {
 	rules := faults.RulesOf(b, r.Cell)
-	rules.Moment += r.AddedFault()
+	call := faults.CallOf(&b.Profile, r.Cell)
+	rules.Moment = faults.MomentOf(r.Happened(), call) + r.AddedFault()
 	v := judge.Decide(r, b, rules)
 	c := CellResult{
-		Cell: r.Cell, Call: faults.CallOf(&b.Profile, r.Cell), ExitCode: r.ExitCode, Restarts: r.Restarts, Seconds: r.Seconds, Output: r.Output, FirstOutput: r.FirstOutput,
+		Cell: r.Cell, Call: call, ExitCode: r.ExitCode, Restarts: r.Restarts, Seconds: r.Seconds, Output: r.Output, FirstOutput: r.FirstOutput,
 		Outcome: v.Outcome, Report: v.Report, Note: v.Note, Events: v.Events, notes: v.Notes, untried: v.Untried, sideSinks: v.SideSinks, compared: v.Compared,
 		followUps: faults.FollowUpsOf(r, b), addedFault: r.AddedFault(), outlasted: r.OutlastedOutage, handedOver: isHandedOver(r), aimed: r.Aimed, hasAdvice: v.HasAdvice,
-		tooShort: v.TooShort, verdict: v.Report,
+		tooShort: v.TooShort, happened: r.Happened(), verdict: v.Report,
 	}
 	if r.Cell.Fault == cell.Replay {
 		c.doubled = faults.DoubledIn(r, b)
@@ -93,11 +96,15 @@ func (c *CellResult) describe() {
 // HasAdvice reports whether Report says what to do.
 func (c *CellResult) HasAdvice() bool { return c.hasAdvice }
 
+func (c *CellResult) asPlayed() cell.Cell { return cmp.Or(c.happened, c.Cell) }
+
 // When says what has happened in the cell, as a clause that can follow "when".
-func (c *CellResult) When() string { return faults.ClauseOf(c.Cell, c.Call) + c.addedFault }
+func (c *CellResult) When() string { return faults.ClauseOf(c.asPlayed(), c.Call) + c.addedFault }
 
 // WhenBriefly is When without the text of a call.
-func (c *CellResult) WhenBriefly() string { return faults.BriefClauseOf(c.Cell, c.Call) + c.addedFault }
+func (c *CellResult) WhenBriefly() string {
+	return faults.BriefClauseOf(c.asPlayed(), c.Call) + c.addedFault
+}
 
 // flakiness orders cells by how likely they break again.
 func (c *CellResult) flakiness() int {

@@ -159,6 +159,9 @@ func (s cellProblem) follows(other cellProblem) bool {
 	if s.Mistake == cause.CommitsAtShutdown { // a program that gives up in any outage does so after SIGTERM, too
 		return other.cell.Fault == cell.Outage && other.Sink == s.Sink && other.harm() == cell.Lost
 	}
+	if s.Reach == cause.UnlessLate {
+		return other.Mistake == cause.BeginsLate
+	}
 	if s.Mistake != "" || !s.IsBug() || !other.IsBug() || s.harm() == "" || other.harm() == "" {
 		return false
 	}
@@ -193,7 +196,7 @@ func harmOf(p *judge.Problem) cell.Outcome {
 
 func (f *Finding) add(s cellProblem) {
 	f.members = append(f.members, s)
-	f.Cells, f.Moments = text.AppendNew(f.Cells, s.cell.Name()), text.AppendNew(f.Moments, faults.MomentOf(s.cell.Cell, s.cell.Call)+s.cell.addedFault)
+	f.Cells, f.Moments = text.AppendNew(f.Cells, s.cell.Name()), text.AppendNew(f.Moments, faults.MomentOf(s.cell.asPlayed(), s.cell.Call)+s.cell.addedFault)
 	if s.Sink != "" {
 		f.Sinks = text.AppendNew(f.Sinks, s.Sink)
 	}
