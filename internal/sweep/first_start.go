@@ -75,7 +75,7 @@ func StartOnce(ctx context.Context, o Options, warn func(string)) (*Start, error
 		return nil, ctx.Err()
 	}
 	if err != nil {
-		return nil, s.redacted(confine.WithAnnounced(s.spec.Policy.Explain(err)))
+		return nil, s.redacted(s.withRefusals(err))
 	}
 	for _, refusal := range s.spec.Policy.Refusals() {
 		refusal.Text = s.redact(refusal.Text)

@@ -88,7 +88,7 @@ func (s *session) calibrateWith(ctx context.Context, spec *spec.Spec) (*baseline
 	c.at.Waiting = s.withRefusedWrites(c.at.Waiting)
 	b, err := c.runWithBackground(ctx)
 	err = cmp.Or(s.runner.Fatal(), err)
-	err = s.redacted(spec.Policy.Explain(seen.explain(spec.Brokers.Explain(s.explainShared(err)))))
+	err = s.redacted(s.withRefusals(seen.explain(spec.Brokers.Explain(s.explainShared(err)))))
 	s.runner.EndIfFatal(err) // now with the hints
 	return b, err
 }

@@ -21,7 +21,7 @@ func (s *session) reportOutside(ctx context.Context, r *result.Result, err error
 	for _, sentence := range s.outside(ctx) {
 		r.AddNotes(s.options.policy(s.spec, nil), note.Note{Name: note.Outside, Text: sentence})
 		if err != nil {
-			err = fmt.Errorf("%w\n%s", err, sentence)
+			err = s.unlessNoticed(err, sentence, fmt.Errorf("%w\n%s", err, sentence))
 		}
 	}
 	return err

@@ -38,6 +38,7 @@ type session struct {
 	used map[string]bool // the addresses of the brokers so far
 
 	noInput sync.Once // gives the hint at --input
+	noticed sync.Map  // the notes that Options.Progress has got
 }
 
 // openSession reads the files of a program, and opens its dependencies. A plain run runs the program as the user would.
@@ -107,7 +108,12 @@ func (s *session) report(p Progress) {
 	}
 }
 
-func (s *session) notice(note string) { s.report(Progress{Note: s.redact(note)}) }
+func (s *session) notice(note string) {
+	if s.options.Progress != nil {
+		s.noticed.Store(note, true)
+	}
+	s.report(Progress{Note: s.redact(note)})
+}
 
 // maxStarts is how often a broker is started to get ports that no earlier run has had.
 const maxStarts = 5

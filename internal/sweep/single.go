@@ -73,7 +73,7 @@ func Single(ctx context.Context, o Options, start func(stage.Launch) (play.Broke
 		err = fmt.Errorf("the program was not done within --timeout %s; %s", at.Baseline.Timeout(), r.Detail)
 	}
 	if err != nil {
-		return nil, s.redacted(s.spec.Policy.Explain(seen.explain(err)))
+		return nil, s.redacted(s.withRefusals(seen.explain(err)))
 	}
 	s.explainRefusals(r.ExitCode != 0)
 	single := &result.SingleResult{ExitCode: r.ExitCode, Restarts: r.Restarts, Input: s.spec.Input.Len()}

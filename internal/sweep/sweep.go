@@ -16,7 +16,6 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/ended"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
-	"github.com/fencepostmq/fencepost/internal/sweep/guard/confine"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
@@ -120,7 +119,7 @@ func Run(ctx context.Context, o Options) (*result.Result, error) {
 	}
 	r.Interrupted = ctx.Err() != nil
 	if err != nil && !r.Interrupted {
-		r.Error = confine.WithAnnounced(err).Error()
+		r.Error = wholeText(err)
 	}
 	r.Redact()
 	r.Summarize()

@@ -3,7 +3,6 @@ package confine
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"net/netip"
 	"net/url"
@@ -269,38 +268,14 @@ func isProxy(address netip.AddrPort) bool {
 	return false
 }
 
-// An explainedError knows the refusals that Policy.Notice has got, and does not repeat them.
-type explainedError struct {
-	error
-	announced []*Refusal
-}
-
-func (e *explainedError) Unwrap() error { return e.error }
-
-// Explain puts the quiet refusals before the error of a run without faults, because they are its most likely cause.
-func (p *Policy) Explain(err error) error {
-	if err == nil || p.Err() != nil {
-		return err
+// Causes returns the lines that go before the error of a run without faults. The refusals are its most likely cause.
+func (p *Policy) Causes() []string {
+	if p.Err() != nil {
+		return nil
 	}
 	refusals := p.Refusals()
 	if slices.ContainsFunc(refusals, (*Refusal).MayBeDownload) {
-		err = fmt.Errorf("%s\n%w", BuildFirst, err)
+		return append(Texts(refusals), BuildFirst)
 	}
-	announced := lists.Filter(refusals, func(r *Refusal) bool { return !r.IsQuiet() })
-	return &explainedError{after(lists.Filter(refusals, (*Refusal).IsQuiet), err), announced}
-}
-
-// WithAnnounced adds the other refusals to an error of Explain, for a reader who has not seen the notices, such as that of a JSON report.
-func WithAnnounced(err error) error {
-	if e, ok := errors.AsType[*explainedError](err); ok {
-		return after(e.announced, err)
-	}
-	return err
-}
-
-func after(refusals []*Refusal, err error) error {
-	for _, r := range slices.Backward(refusals) {
-		err = fmt.Errorf("%s\n%w", r.Text, err)
-	}
-	return err
+	return Texts(refusals)
 }
