@@ -5,6 +5,7 @@ import (
 	"database/sql"
 	"errors"
 	"log"
+	"strconv"
 	"sync/atomic"
 	"time"
 
@@ -17,6 +18,7 @@ func init() {
 	designs["pays-first"] = withDatabase(payFirst)
 	designs["impatient"] = resetIfSlow
 	designs["sends-all-again"] = sendAllAgain
+	designs["own-position"] = beginAtEndWithoutPosition
 }
 
 // retryPoll begins its poll again after a failed insert.
@@ -96,6 +98,23 @@ func sendAllAgain() {
 				time.Sleep(100 * time.Millisecond)
 			}
 			check(client.CommitRecords(ctx, r))
+		}
+	}
+}
+
+// beginAtEndWithoutPosition stores its position after each invoice, and exits at any error. Without a position it begins at the end.
+func beginAtEndWithoutPosition() {
+	start := kgo.NewOffset().AtEnd()
+	if lines := readLines("position"); len(lines) > 0 {
+		n, err := strconv.ParseInt(lines[len(lines)-1], 10, 64)
+		check(err)
+		start = kgo.NewOffset().At(n)
+	}
+	client := newClient(producerOptions(), kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{name("orders"): {0: start}}))
+	for {
+		for r := range client.PollFetches(ctx).RecordsAll() {
+			check(client.ProduceSync(ctx, invoice(orderOf(r).ID)).FirstErr())
+			appendLines("position", strconv.FormatInt(r.Offset+1, 10))
 		}
 	}
 }

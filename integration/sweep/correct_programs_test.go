@@ -40,13 +40,13 @@ var correctPrograms = []struct {
 	{"large-record", tier.Full, "it compresses 800 KB for each retry, with a backoff of 10 ms and no limit", sweepLargeRecord},
 
 	{"position", tier.EndToEnd, "it has no group, and keeps its position in a file", func(t *testing.T) {
-		wantServiceOutcomes(t, sweepService(t, nil, "position", ""), 8, blockedAtBadRecords)
+		wantServiceOutcomes(t, sweepService(t, nil, "position", ""), 9, blockedAtBadRecords)
 	}},
 	{"queue", tier.EndToEnd, "it is in a share group, and its next poll acknowledges its records", func(t *testing.T) {
 		wantServiceOutcomes(t, sweepService(t, nil, "queue", ""), 12, blockedAtBadRecords)
 	}},
 	{"totals", tier.EndToEnd, "it never commits, and sums all its input again after each start", func(t *testing.T) {
-		wantServiceOutcomes(t, sweepService(t, nil, "totals", ""), 11, map[string]cell.Outcome{resentCell: cell.Duplicated})
+		wantServiceOutcomes(t, sweepService(t, nil, "totals", ""), 13, map[string]cell.Outcome{resentCell: cell.Duplicated})
 	}},
 	{"stock", tier.EndToEnd, "the last order takes the last item, so one more order leaves none for it", func(t *testing.T) {
 		// Only a UUID varies, so a copy of a record with a new id is a valid order.

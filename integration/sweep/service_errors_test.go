@@ -107,7 +107,7 @@ func TestServiceInterrupted(t *testing.T) {
 			args := slices.Concat([]string{"sweep", "--setup", "touch {dir}/log; tail -f {dir}/log &", "--teardown", "echo {run} >>" + runs, "--report", junit}, flagsOf(t, "ledger"),
 				[]string{"--", "sh", "-c", `"$@"; true`, "sh"}, program)
 			p := commandtest.Start(t, []string{"TMPDIR=" + temp}, "", commandtest.Path(t), args...)
-			p.Find(t, &p.Stderr, `\[ 1/18\]`)
+			p.Find(t, &p.Stderr, `\[ 1/20\]`)
 			if code := p.Signal(t, s); code != 1 || !strings.Contains(p.Stderr.String(), "interrupted after") {
 				t.Errorf("exit code %d", code)
 			}

@@ -87,10 +87,12 @@ func sweepService(t *testing.T, env []string, design, bug string, flags ...strin
 }
 
 var (
-	disturb       = []string{"--disturb", "touch {dir}/down; sleep 2; rm {dir}/down"}
-	threeBrokers  = []string{"--brokers", "3"}
-	onePartition  = []string{"--topic", "orders:1"} // for a test that names the record after another
-	twoPartitions = []string{"--topic", "orders:2"}
+	disturb      = []string{"--disturb", "touch {dir}/down; sleep 2; rm {dir}/down"}
+	threeBrokers = []string{"--brokers", "3"}
+	// With two partitions on different brokers, chance decides which order comes first.
+	oneInputOfThree = []string{"--brokers", "3", "--topic", "orders:1"}
+	onePartition    = []string{"--topic", "orders:1"} // for a test that names the record after another
+	twoPartitions   = []string{"--topic", "orders:2"}
 )
 
 // TestWrongAndRightService is the real sweep of the default tier. Its cells kill at a request, so their outcomes do not depend on speed.
@@ -151,8 +153,8 @@ func TestServiceBugs(t *testing.T) {
 		{"buffer", "no-shutdown-hook", "fetch/after/sigterm/first", nil, cell.Duplicated, "o-01", "on SIGTERM"},
 		{"ledger", "latest", "start/before/backlog/first", nil, cell.Lost, "o-01", "auto.offset.reset=earliest"},
 		{"ledger", "skips-failures", "input/before/disturb/first", disturb, cell.Lost, "o-05", "do not commit past a record"},
-		{"guarded", "no-idempotence", "produce/after/crash/first", threeBrokers, cell.Duplicated, "o-01", "remove kgo.DisableIdempotentWrite"},
-		{"relay", "no-idempotence", "produce/after/move/first", threeBrokers, cell.Duplicated, "o-01", "remove kgo.DisableIdempotentWrite"},
+		{"guarded", "no-idempotence", "produce/after/crash/first", oneInputOfThree, cell.Duplicated, "o-01", "remove kgo.DisableIdempotentWrite"},
+		{"relay", "no-idempotence", "produce/after/move/first", oneInputOfThree, cell.Duplicated, "o-01", "remove kgo.DisableIdempotentWrite"},
 		{"ledger", "reads-aborted", "input/before/aborted/first", nil, cell.Unexpected, "o-07", "read_committed"},
 
 		{"inbox", "checks-first", "fetch/after/pause/first", nil, cell.Duplicated, "o-01", "a unique constraint"},
@@ -220,14 +222,14 @@ func TestRightServices(t *testing.T) {
 		cells        int
 		others       map[string]cell.Outcome // than exactly once
 	}{
-		{"an idempotent effect", "ledger", append(only("*", "aborted"), disturb...), 21, blockedAtBadRecords},
+		{"an idempotent effect", "ledger", append(only("*", "aborted"), disturb...), 23, blockedAtBadRecords},
 		{"a buffer", "buffer", only("rebalance", "sigterm"), 2, nil},
-		{"transactions", "txn", []string{"--topic", "orders:3"}, 31, blockedAndResent},
-		{"idempotence and a dead letter topic", "guarded", append(only("fatal", "outage", "disconnect", "crash", "move"), threeBrokers...), 8,
+		{"transactions", "txn", []string{"--topic", "orders:3"}, 34, blockedAndResent},
+		{"idempotence and a dead letter topic", "guarded", append(only("fatal", "outage", "disconnect", "crash", "move"), threeBrokers...), 9,
 			map[string]cell.Outcome{"produce/before/fatal/first": cell.Moved}},
 		{"at least once", "relay", append(only("produce/*/kill/first", "produce/after/kill/last"), "--expect", "at-least-once"), 3,
 			map[string]cell.Outcome{"produce/after/kill/first": cell.Duplicated, "produce/after/kill/last": cell.Duplicated}},
-		{"an outbox", "outbox", only("produce"), 5, map[string]cell.Outcome{"produce/after/kill/first": cell.Duplicated}},
+		{"an outbox", "outbox", only("produce"), 6, map[string]cell.Outcome{"produce/after/kill/first": cell.Duplicated}},
 		{"a zombie", "inbox", only("pause"), 2, nil},
 		{"a cooperative queue", "cooperative", append(only("handover"), twoPartitions...), 1, nil},
 		{"a commit on a timer", "timer", only("overtaken", "ahead"), 2, nil},

@@ -21,6 +21,7 @@ func TestSavedWithoutCrash(t *testing.T) {
 			outcome: cell.Duplicated, says: list{"has 1 bug", "repeat only what has failed"},
 		},
 		{design: "pays-first", schema: tables, only: list{"produce/before/fatal/first"}, outcome: cell.Lost, says: list{`once "INSERT INTO sales" was stored`}},
+		{design: "own-position", only: list{"fatal", "produce/before/kill"}, outcome: cell.Lost, says: list{"has 1 bug", "begins to read after records"}},
 		{design: "impatient", effects: true, only: list{"loading"}, outcome: cell.Lost, says: list{"takes a failed OffsetFetch for a group without offsets"}},
 	})
 }

@@ -111,6 +111,7 @@ type Fault struct {
 	Aim          shortfall.Aim // the zero value if the outputs must be the same as without faults
 	TwoInstances bool
 	Slow         bool // its cells start first
+	HasOwnPace   bool // its script may change the outputs by how it feeds the input, and so obeys Trial.WithoutFault
 
 	// Unproven says why a correct program may have any damage in its cells, or is "". Such damage leaves a sweep undecided.
 	Unproven string

@@ -25,7 +25,7 @@ const (
 // A client that checks its position at the new leader, while another Fetch is under way, may return those records twice.
 var fetchDisconnectFault = &Fault{
 	Name: cell.Disconnect, Class: cell.ClassFailure, Moment: "the leader of the input changed, and the connection of a Fetch closed", Tried: fetchDisconnectTried,
-	Owns: func(c cell.Cell) bool { return c.API == "fetch" }, Slow: true, Lenient: always, Wrong: damage, MayGiveUp: true,
+	Owns: func(c cell.Cell) bool { return c.API == "fetch" }, Slow: true, HasOwnPace: true, Lenient: always, Wrong: damage, MayGiveUp: true,
 	Script: playFetchDisconnect, Cause: (*cause.Evidence).RepeatedFetch,
 	// A program may exit at the error.
 	Parts: func(c cell.Cell) []cell.Cell { return []cell.Cell{c.WithFault(c.API, cell.After, cell.Kill)} },
@@ -78,13 +78,15 @@ func playFetchDisconnect(p *play.Player) {
 	in, records := p.Stage.Input, p.Spec.Input.Len()
 	p.Begin()
 	for step := 0; step < steps && !in.FedAll() && !p.Failed(); step++ {
-		switch step % stepsPerRound {
-		case 1: // the consumer has a position by then
+		switch phase := step % stepsPerRound; {
+		case p.Trial.WithoutFault:
+			p.Reach()
+		case phase == 1: // the consumer has a position by then
 			next := in.Locations()[in.Fed()].Partition
 			p.Stage.Kafka.MoveLeader(next)
 			p.Note(trace.Disturbed, "%s gets a new leader", next)
 			p.Reach()
-		case 1 + stepsPerRound/2:
+		case phase == 1+stepsPerRound/2:
 			armAtFetch(p, p.Base.Profile.Inputs, "disconnect", step)
 		}
 		in.Feed(((step+1)*records + steps - 1) / steps)

@@ -19,7 +19,7 @@ const (
 // Some clients take the error for "no offsets", and others the slow response after it.
 var loadingFault = &Fault{
 	Name: faultLoading, Class: cell.ClassStop, Verb: "was", Moment: "restarted while the coordinator of its group was loading", Tried: loadingTried,
-	Applies: readsAndCommits, Slow: true, Lenient: always, Wrong: damage, Cause: causeOfReset, Script: playLoading,
+	Applies: readsAndCommits, Slow: true, HasOwnPace: true, Lenient: always, Wrong: damage, Cause: causeOfReset, Script: playLoading,
 	Parts: func(c cell.Cell) []cell.Cell { return []cell.Cell{c.WithFault("fetch", cell.After, faultSigterm)} },
 	Cells: func(profile *trial.Profile) ([]trial.Trial, []trial.Untried) {
 		if !readsAndCommits(profile) {
@@ -55,7 +55,11 @@ func playLoading(p *play.Player) {
 	p.Stage.Input.Feed(max(p.Base.Profile.Leading+1, p.Spec.Input.Thirds(1)))
 	p.AwaitRest()
 	p.Terminate(p.Stage.Reader, "", "while the program is idle")
-	armLoading(p)
+	if p.Trial.WithoutFault {
+		p.Reach()
+	} else {
+		armLoading(p)
+	}
 	p.Restart(p.Stage.Reader)
 	p.Finish()
 }

@@ -133,12 +133,12 @@ func stalled(r *recording.Recording, isStrict bool, wait time.Duration) Problem 
 		Outcome: cell.Stalled, IsWrong: isStrict,
 		Text: fmt.Sprintf("the program ran on and did nothing for %s, until it was started again", r.Stalled.Round(time.Second)),
 	}
+	if hasSkippedRecord(r) {
+		p.Text = "the program skipped a record whose write had failed, and wrote it only after it was started again"
+	}
 	if r.HasStoppedFetching {
 		p.Text = fmt.Sprintf("the process stopped fetching, and ran on for %s, until it was started again", r.Stalled.Round(time.Second))
 		p.Advice = "its consumer has ended or hangs: let the process exit then, or fail its health check; if it only waits for a retry, " + offerWait(wait)
-	}
-	if hasSkippedRecord(r) {
-		p.Text = "the program skipped a record whose write had failed, and wrote it only after it was started again"
 	}
 	if r.StaysOutOfGroup() {
 		p.Text, p.Advice = "the member never joined its group again, until the program was started again", cause.RejoinAdvice

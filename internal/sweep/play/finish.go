@@ -13,6 +13,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trace"
 	"github.com/fencepostmq/fencepost/internal/sweep/play/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/program/pace"
+	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // A finisher takes the steps that Next decides on.
@@ -192,8 +193,8 @@ func (f *finisher) isOver(step pace.Step, v, after *stage.Snapshot) bool {
 
 // noteStall keeps what a snapshot shows about a program that does not get on.
 func (p *Player) noteStall(v *stage.Snapshot) {
-	polled := v.Current(p.Stage.Reader.Number).Polled
-	p.Rec.Stalled, p.Rec.HasStoppedFetching = v.Idle, !polled.IsZero() && v.Taken.Sub(polled) > v.Idle/2
+	hasFetched := v.Requests[kmsg.Fetch].Arrived > 0 // perhaps only before its restart
+	p.Rec.Stalled, p.Rec.HasStoppedFetching = v.Idle, hasFetched && v.Taken.Sub(v.Current(p.Stage.Reader.Number).Polled) > v.Idle/2
 }
 
 // lookLast reads all outputs after the program has ended.

@@ -21,6 +21,7 @@ var reasons = []*reason{
 	failureRecords,
 	shorterInput,
 	notReached,
+	withoutFault,
 	stall,
 	withoutAbort,
 	onePartition,

@@ -352,7 +352,9 @@ func (e *Evidence) commitsAtExit() bool {
 
 // hasExitedAt reports whether a process has stored nothing after a failed step, and has exited.
 func (e *Evidence) hasExitedAt(failed *story.Step) bool {
-	goesOn := func(a trace.Act) bool { return a.Writes && a.Applied && a.Life == failed.Life && a.Seconds > failed.Ended }
+	goesOn := func(a trace.Act) bool {
+		return a.Writes && a.Applied && a.Life == failed.Life && a.Seconds > failed.Ended
+	}
 	return e.Rec.Life(failed.Life).End == lifecycle.Exited && !slices.ContainsFunc(e.Rec.Acts, goesOn)
 }
 

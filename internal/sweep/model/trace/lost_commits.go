@@ -82,3 +82,15 @@ func (t *Trace) expiredLocked(x *exchange, req *kmsg.OffsetFetchRequest) (e Even
 	}
 	return e
 }
+
+// offsetFetchError returns the error of an OffsetFetch that has failed as a whole, or 0.
+func offsetFetchError(response kmsg.Response) int16 {
+	resp, ok := response.(*kmsg.OffsetFetchResponse)
+	if !ok {
+		return 0
+	}
+	if len(resp.Groups) > 0 { // since version 8
+		return resp.Groups[0].ErrorCode
+	}
+	return resp.ErrorCode
+}

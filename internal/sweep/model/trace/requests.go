@@ -88,6 +88,7 @@ func (t *Trace) endLocked(x *exchange) {
 		t.askedLocked(body)
 		t.unstableLocked(x, body)
 		e = t.expiredLocked(x, body)
+		e.setError(offsetFetchError(x.reply.Response))
 	case *kmsg.EndTxnRequest:
 		e = t.endedTxnLocked(x, body)
 	case *kmsg.InitProducerIDRequest:

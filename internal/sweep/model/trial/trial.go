@@ -54,6 +54,8 @@ type Trial struct {
 	MayKill    bool // see Situation
 	KeepLeases bool // the sweep does not let any lease run out
 
+	WithoutFault bool // the script takes all its other steps; see Fault.HasOwnPace
+
 	KeepsCommand bool // the run starts the user's jar, also if the sweep has extracted it
 }
 

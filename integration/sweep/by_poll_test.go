@@ -1,0 +1,21 @@
+//go:build unix
+
+package sweep_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/fencepostmq/fencepost/internal/cell"
+	"github.com/fencepostmq/fencepost/internal/testkit/tier"
+)
+
+// TestOutputsByPoll has a correct service whose outputs depend on the pace of its input.
+func TestOutputsByPoll(t *testing.T) {
+	tier.Need(t, tier.Full)
+	t.Parallel()
+	r := sweepService(t, nil, "announces", "", "--topic=orders:1", "--only=loading")
+	if c := wantCell(t, r, "offset_fetch/before/loading/first", cell.NotReached); !strings.Contains(c.Note, "without the fault") {
+		t.Errorf("the note is %q", c.Note)
+	}
+}
