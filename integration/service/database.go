@@ -53,14 +53,20 @@ func ledger() {
 	}
 }
 
+// storedPositionOr returns the last offset in the file DIR/position, or else the default.
+func storedPositionOr(byDefault kgo.Offset) kgo.Offset {
+	lines := readLines("position")
+	if len(lines) == 0 {
+		return byDefault
+	}
+	n, err := strconv.ParseInt(lines[len(lines)-1], 10, 64)
+	check(err)
+	return kgo.NewOffset().At(n)
+}
+
 // position has no group, and stores its position in a file.
 func position() {
-	start := kgo.NewOffset().AtStart()
-	if lines := readLines("position"); len(lines) > 0 {
-		n, err := strconv.ParseInt(lines[len(lines)-1], 10, 64)
-		check(err)
-		start = start.At(n)
-	}
+	start := storedPositionOr(kgo.NewOffset().AtStart())
 	options := producerOptions()
 	var pool chan<- *kgo.Record
 	if bug == "stores-first" {

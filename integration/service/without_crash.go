@@ -104,12 +104,7 @@ func sendAllAgain() {
 
 // beginAtEndWithoutPosition stores its position after each invoice, and exits at any error. Without a position it begins at the end.
 func beginAtEndWithoutPosition() {
-	start := kgo.NewOffset().AtEnd()
-	if lines := readLines("position"); len(lines) > 0 {
-		n, err := strconv.ParseInt(lines[len(lines)-1], 10, 64)
-		check(err)
-		start = kgo.NewOffset().At(n)
-	}
+	start := storedPositionOr(kgo.NewOffset().AtEnd())
 	client := newClient(producerOptions(), kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{name("orders"): {0: start}}))
 	for {
 		for r := range client.PollFetches(ctx).RecordsAll() {

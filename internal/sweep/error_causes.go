@@ -6,7 +6,7 @@ import (
 	"slices"
 )
 
-// This file adds sentences to the error of a sweep, but none that the user has just read as a note.
+// This file adds hints to the error of a sweep. It leaves out a hint that the sweep has already printed as a note.
 
 // A shortError lacks a sentence that Options.Progress has got.
 type shortError struct {

@@ -42,7 +42,7 @@ func readsAndCommits(profile *trial.Profile) bool {
 	return profile.Reads() && profile.Commits+profile.TxnCommits > 0
 }
 
-// armLoading fails the next OffsetFetch, and delays the one after it. Of two rules, the one that was added first wins.
+// armLoading fails the next OffsetFetch, and delays the one after it. The broker tries its rules in the order in which they were added.
 func armLoading(p *play.Player) {
 	at := trial.Point{Phase: cell.Before, Requests: "offset_fetch"}
 	p.Trap = p.Stage.Arm(at, "error COORDINATOR_LOAD_IN_PROGRESS")

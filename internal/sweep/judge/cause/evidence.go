@@ -348,12 +348,17 @@ func (e *Evidence) isReadAgainAt(at trace.Location) bool {
 	if len(in.Groups) <= 1 {
 		return in.WasRepeated(at.Offset)
 	}
-	fetches := lists.Filter(e.Rec.Acts, func(a trace.Act) bool {
+	fetches := e.fetchesOf(at)
+	isOfAnotherProcess := func(a trace.Act) bool { return a.Life != fetches[0].Life && a.Process == fetches[0].Process }
+	return len(fetches) > len(in.Groups) || slices.ContainsFunc(fetches, isOfAnotherProcess)
+}
+
+// fetchesOf returns the fetches that have delivered a record.
+func (e *Evidence) fetchesOf(at trace.Location) []trace.Act {
+	return lists.Filter(e.Rec.Acts, func(a trace.Act) bool {
 		got := a.Ranges[at.Partition]
 		return got.First <= at.Offset && at.Offset < got.End
 	})
-	isOfAnotherProcess := func(a trace.Act) bool { return a.Life != fetches[0].Life && a.Process == fetches[0].Process }
-	return len(fetches) > len(in.Groups) || slices.ContainsFunc(fetches, isOfAnotherProcess)
 }
 
 // Story returns the steps of the record beside its steps without faults, or nil if they would explain nothing.

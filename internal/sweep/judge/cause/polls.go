@@ -1,6 +1,7 @@
 package cause
 
 import (
+	"math"
 	"slices"
 
 	"github.com/fencepostmq/fencepost/internal/lists"
@@ -18,15 +19,7 @@ func (e *Evidence) Overtaken() *Cause {
 	if !e.IsLoss() || !e.committerGotRecord() || !e.Path.Has(e.outlastsCommit) {
 		return nil
 	}
-	isLater := func(input int) bool {
-		at := e.Rec.Fed[input]
-		return at.Partition == e.Input.Partition && e.Input.Offset < at.Offset && at.Offset < e.Commit.Offset
-	}
-	isSink := recording.WritesTo(e.Finding.Sink, e.Rec.Name)
-	storesLater := func(a trace.Act) bool {
-		return a.Applied && a.Writes && isSink(&a) && slices.ContainsFunc(a.Inputs, isLater)
-	}
-	if !slices.ContainsFunc(e.actsBeforeCommit(), storesLater) {
+	if !slices.ContainsFunc(e.actsBeforeCommit(), e.storesLater(e.Commit.Offset)) {
 		return nil
 	}
 	return &Cause{
@@ -37,15 +30,23 @@ func (e *Evidence) Overtaken() *Cause {
 
 // HasGoneOnWithout reports whether the process that has committed the record has written a later one of its partition.
 func (e *Evidence) HasGoneOnWithout() bool {
+	if !e.committerGotRecord() {
+		return false
+	}
+	storesLater := e.storesLater(math.MaxInt64)
+	return slices.ContainsFunc(e.Rec.Acts, func(a trace.Act) bool { return a.Life == e.Commit.Life && storesLater(a) })
+}
+
+// storesLater returns a test for an act that has stored a later record of the partition in the sink. That record's offset is below end.
+func (e *Evidence) storesLater(end int64) func(trace.Act) bool {
 	isLater := func(input int) bool {
 		at := e.Rec.Fed[input]
-		return at.Partition == e.Input.Partition && at.Offset > e.Input.Offset
+		return at.Partition == e.Input.Partition && e.Input.Offset < at.Offset && at.Offset < end
 	}
 	isSink := recording.WritesTo(e.Finding.Sink, e.Rec.Name)
-	return e.committerGotRecord() && slices.ContainsFunc(e.Rec.Acts, func(a trace.Act) bool {
-		isStored := a.Applied && a.Writes && isSink(&a)
-		return isStored && a.Life == e.Commit.Life && slices.ContainsFunc(a.Inputs, isLater)
-	})
+	return func(a trace.Act) bool {
+		return a.Applied && a.Writes && isSink(&a) && slices.ContainsFunc(a.Inputs, isLater)
+	}
 }
 
 // outlastsCommit reports whether a step shows that the process was still at work on the record when it committed.

@@ -3,7 +3,6 @@ package cause
 import (
 	"slices"
 
-	"github.com/fencepostmq/fencepost/internal/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trace"
 )
 
@@ -70,16 +69,17 @@ func (e *Evidence) RepeatedFetch() *Cause {
 	if !e.IsRepeat() || e.Input == nil || e.hasSeveralGroups() {
 		return nil
 	}
-	fetches := lists.Filter(e.Rec.Acts, func(a trace.Act) bool {
-		got := a.Ranges[e.Input.Partition]
-		return got.First <= e.Input.Offset && e.Input.Offset < got.End
-	})
+	fetches := e.fetchesOf(*e.Input)
 	if len(fetches) < 2 || fetches[0].Life != fetches[len(fetches)-1].Life {
 		return nil
 	}
 	explainsRewind := func(a trace.Act) bool {
 		isBetween := fetches[0].Ended < a.Ended && a.Ended <= fetches[len(fetches)-1].Ended
-		return isBetween && (a.Kind == trace.Joined || a.Kind != trace.Fetched && a.Writes && hasFailed(a.Event))
+		if !isBetween {
+			return false
+		}
+		isFailedWrite := a.Kind != trace.Fetched && a.Writes && hasFailed(a.Event)
+		return a.Kind == trace.Joined || isFailedWrite
 	}
 	if slices.ContainsFunc(e.Rec.Acts, explainsRewind) {
 		return nil
