@@ -178,8 +178,9 @@ func (p *Project) ExplainRefusal(file string) string {
 		return fmt.Sprintf("refused a write to %s. The runs get no copy of %s, because %s. Give the command in a smaller folder, or, %s", file, p.dir, p.whyNoCopy, allow)
 	}
 	if contains(p.dir, file) {
-		return fmt.Sprintf("refused a write to %s, which is your own file and not the run's copy. The program has it by a link, "+
-			"or by an absolute path that is in no argument or variable. Build it before the sweep, and give it a relative path, or its .env with --env-file; or, %s", file, allow)
+		return fmt.Sprintf("refused a write to %s, which is your own file and not the run's copy. The program reaches that file through a link, "+
+			"or by an absolute path that is in no argument or variable. If a build writes the file, build before the sweep. If the path is in a .env file, name that with --env-file. "+
+			"Otherwise use a relative path; or, %s", file, allow)
 	}
 	return fmt.Sprintf("refused a write to %s, which is not in the run's own folders. Give the program a path in its folder or below {dir}; or, %s", file, allow)
 }
