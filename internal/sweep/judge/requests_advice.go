@@ -124,6 +124,10 @@ func (end *endState) cureForRepeat(request int, d state.Difference) cause.Cause 
 		lost.Process, lost.Advice = w.process, lost.Advice+allow
 		return *lost
 	}
+	repeats := cause.RepeatsWork
+	if cause.HasOnlyRetried(end.rec, w.process) {
+		repeats = cause.RetriesWork
+	}
 	switch {
 	case d.Kind == state.Repeated:
 		return w.cure(cause.Resends, "a record can only be written exactly once by an idempotent producer in a process that lives on; otherwise let its readers drop repeats")
@@ -133,10 +137,12 @@ func (end *endState) cureForRepeat(request int, d state.Difference) cause.Cause 
 		return end.cureForResentRequest(request)
 	case phrase.IsTopic(d.Sink):
 		return w.cure(cause.Resends, "send the same key and value in each attempt, with an id that is stored before the first, so that readers can drop a repeat"+allow)
-	case w.isConsumer:
-		return w.cure(cause.RepeatsWork, "a record may come again: make the effect idempotent, for example with a unique key on the id of the event"+allow)
+	case w.isConsumer && repeats == cause.RepeatsWork:
+		return w.cure(repeats, "a record may come again: make the effect idempotent, for example with a unique key on the id of the event"+allow)
 	case len(end.rec.FailedCalls) > 0:
-		return w.cure(cause.RepeatsWork, "a call that fails may have had its effect: make it idempotent before you repeat it"+allow)
+		return w.cure(repeats, "a call that fails may have had its effect: make it idempotent before you repeat it"+allow)
+	case w.isConsumer:
+		return w.cure(repeats, "do not repeat the work because a later step has failed, or make the effect idempotent"+allow)
 	}
 	return cause.Cause{}
 }

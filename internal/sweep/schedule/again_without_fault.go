@@ -3,7 +3,6 @@ package schedule
 import (
 	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/faults"
-	"github.com/fencepostmq/fencepost/internal/sweep/judge/cause"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
@@ -16,10 +15,7 @@ var withoutFault = &reason{
 		if a.baseline.Program != spec.Service || !faults.Of(a.trial.Cell).HasOwnPace {
 			return false
 		}
-		isDueToFault := func(p result.Problem) bool {
-			return p.Mistake == cause.ResetsPosition || p.Mistake == cause.RepeatsFetch
-		}
-		return a.result.Breaks && !a.has(isDueToFault)
+		return a.result.Breaks && !a.has(func(p result.Problem) bool { return p.Mistake.NeedsItsFault() })
 	},
 	change: func(_ *Scheduler, _ attempt, next *setup) bool {
 		next.trial.Purpose, next.trial.WithoutFault = trial.Confirm, true

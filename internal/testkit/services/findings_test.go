@@ -33,8 +33,10 @@ func TestOneFindingForEachMistake(t *testing.T) {
 		want   []cause.Mistake
 		says   string
 	}{
-		"no unique key":               {design{Sink: toTable}, []cause.Mistake{cause.RepeatsWork}, "to do: make the effect idempotent"},
-		"that and a start at the end": {design{Sink: toTable, Latest: true}, []cause.Mistake{cause.BeginsLate, cause.RepeatsWork}, "has 2 bugs"},
+		"no unique key":               {design{Sink: toTable}, []cause.Mistake{cause.RepeatsWork, cause.RetriesWork}, "to do: make the effect idempotent"},
+		"that, and an exit at errors": {design{Sink: toTable, OnFailure: exitsAtFailure}, []cause.Mistake{cause.RepeatsWork}, "has 1 bug"},
+		"that, and a seek at errors":  {design{Sink: toTable, OnFailure: rewinds}, []cause.Mistake{cause.RepeatsWork, cause.RetriesWork}, "without a crash"},
+		"that and a start at the end": {design{Sink: toTable, Latest: true}, []cause.Mistake{cause.BeginsLate, cause.RepeatsWork, cause.RetriesWork}, "has 3 bugs"},
 		"a commit at the exit":        {design{Sink: toTable, Key: true, OnFailure: exitsAtFailure, CommitsAtExit: true}, []cause.Mistake{cause.CommitsEarly}, "while the program exited after a failure"},
 		"a relay that claims rows":    {design{Sink: toMarkedOutbox, RelayEvery: fetchWait, Key: true, ClaimsRows: true}, []cause.Mistake{cause.RelayDrops}, "also those that it has claimed"},
 		"a default after a failure":   {design{Sink: toTable, Key: true, Rate: 3, DefaultsRate: true}, []cause.Mistake{cause.GoesOnWrongly}, "work the record out again"},
@@ -95,8 +97,8 @@ func TestChangesOfFindings(t *testing.T) {
 		status        result.Status
 		says          string
 	}{
-		"one mistake with three kinds of trouble": {design{Sink: toTable}, design{Sink: toTable}, nil, result.StillThere, "has no new bug; 1 is still there"},
-		"the same, corrected":                     {design{Sink: toTable}, design{Sink: toTable, Key: true}, nil, result.BugGone, "has no new bug; 1 is gone"},
+		"one mistake with three kinds of trouble": {design{Sink: toTable, OnFailure: exitsAtFailure}, design{Sink: toTable, OnFailure: exitsAtFailure}, nil, result.StillThere, "has no new bug; 1 is still there"},
+		"the same, corrected":                     {design{Sink: toTable, OnFailure: exitsAtFailure}, design{Sink: toTable, Key: true}, nil, result.BugGone, "has no new bug; 1 is gone"},
 		"a dead letter": {
 			design{Key: true, OnBad: movesBad, SkipsDeadLetter: true}, design{Key: true, OnBad: movesBad}, []string{"dead-letter"}, result.BugGone, "1 is gone",
 		},

@@ -185,7 +185,8 @@ func (e *Evidence) keptPosition() *Cause {
 func (e *Evidence) wasCommittedAtJoin(fetch *story.Step) bool {
 	joined := 0.0
 	for _, a := range e.Rec.Acts {
-		if a.Kind == trace.Joined && a.Life == fetch.Life && a.Seconds <= fetch.Seconds {
+		getsPartitions := a.Kind == trace.Joined || a.Kind == trace.Started // with assign(), a consumer joins no group
+		if getsPartitions && a.Life == fetch.Life && a.Seconds <= fetch.Seconds {
 			joined = a.Seconds
 		}
 	}

@@ -41,8 +41,11 @@ func (e *Evidence) Find(special func(*Evidence) *Cause, moment string) *Cause {
 	if c := cmp.Or(e.cached, e.seenDirectly()); c != nil {
 		return c
 	}
-	if c := cmp.Or(e.repeatOfRelay(), e.specificCause(special)); c != nil {
+	if c := e.repeatOfRelay(); c != nil {
 		return e.withContext(c)
+	}
+	if c := e.specificCause(special); c != nil {
+		return e.withContext(e.byRetry(c))
 	}
 	switch {
 	case e.Finding.Kind == compare.Moved:
@@ -50,7 +53,7 @@ func (e *Evidence) Find(special func(*Evidence) *Cause, moment string) *Cause {
 	case e.IsLoss():
 		return e.withContext(e.causeOfLoss())
 	case e.IsRepeat():
-		return e.withContext(cmp.Or(e.repeatOfFinishedWork(), e.causeOfRepeat()))
+		return e.withContext(cmp.Or(e.repeatOfFinishedWork(), e.byRetry(e.causeOfRepeat())))
 	}
 	return e.withContext(e.CauseOfDifference())
 }
@@ -90,7 +93,7 @@ func (e *Evidence) specificCause(special func(*Evidence) *Cause) *Cause {
 	if special != nil && e.Finding.Kind != compare.Moved {
 		c = special(e)
 	}
-	if c != nil && c.Mistake == ResetsPosition {
+	if c != nil && c.Mistake.NeedsItsFault() {
 		return c // the causes below would blame auto.offset.reset, or a position that the program has kept
 	}
 	if first := cmp.Or(e.partialTransaction(), e.droppedAtFailure(), e.neverHandled()); first != nil {

@@ -17,6 +17,7 @@ const (
 	BeginsLate          Mistake = "begins-late"
 	MarksBeforeWork     Mistake = "marks-before-work"
 	RepeatsWork         Mistake = "repeats-work"
+	RetriesWork         Mistake = "retries-work"
 	RepeatsFinishedWork Mistake = "repeats-finished-work"
 	FetchesUnstable     Mistake = "fetches-unstable"
 	ResetsPosition      Mistake = "resets-position"
@@ -61,11 +62,14 @@ const (
 // IsOfHandler reports whether each handler can make a mistake on its own. The others are in the loop or in the settings that handlers share.
 func (m Mistake) IsOfHandler() bool {
 	switch m {
-	case "", CommitsPastFailure, MarksBeforeWork, RepeatsWork, GoesOnWrongly, RespondsEarly, WritesApart, LacksTransaction:
+	case "", CommitsPastFailure, MarksBeforeWork, RepeatsWork, RetriesWork, GoesOnWrongly, RespondsEarly, WritesApart, LacksTransaction:
 		return true
 	}
 	return false
 }
+
+// NeedsItsFault reports whether a mistake is seen in the client's requests after one particular fault. No other step of the run can cause it.
+func (m Mistake) NeedsItsFault() bool { return m == ResetsPosition || m == RepeatsFetch }
 
 // A Reach says how much of its mistake an advice cures. A finding has the advice that reaches furthest.
 type Reach int8

@@ -10,6 +10,7 @@ var phrases = map[Mistake]string{
 	BeginsLate:          "begins to read after records that it has not handled",
 	MarksBeforeWork:     "takes unfinished work for done",
 	RepeatsWork:         "repeats work that is not idempotent",
+	RetriesWork:         "retries work that is not idempotent, without a crash",
 	RepeatsFinishedWork: "repeats finished work after a failure, without a crash",
 	FetchesUnstable:     "reads its offsets while a transaction is still committing them",
 	ResetsPosition:      "takes a failed OffsetFetch for a group without offsets",

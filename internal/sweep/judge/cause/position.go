@@ -31,12 +31,8 @@ func (e *Evidence) afterUnstableFetch() *Cause {
 	if !e.IsRepeat() || !e.isReadAgain() {
 		return nil
 	}
-	covers := func(pending trace.Commit) bool {
-		isCommitted := slices.ContainsFunc(e.Rec.Acts, func(a trace.Act) bool {
-			commits := a.Kind == trace.Committed && a.Txn == trace.Commits && a.Applied
-			return commits && a.Life != pending.Life && a.Ended > pending.Seconds
-		})
-		if !isCommitted {
+	covers := func(pending trace.PendingOffset) bool {
+		if !e.isCommittedLater(pending) {
 			return false // the transaction was aborted, so its records had to be read again
 		}
 		return e.Input == nil || pending.Partition == e.Input.Partition && pending.Offset > e.Input.Offset
@@ -48,6 +44,20 @@ func (e *Evidence) afterUnstableFetch() *Cause {
 		Text: e.Again() + ", because an OffsetFetch did not wait for a pending transaction", Mistake: FetchesUnstable,
 		Advice: "let the consumer ask for stable offsets (RequireStable): isolation.level=read_committed in librdkafka, RequireStableFetchOffsets before franz-go 1.21" + e.OrAllow(),
 	}
+}
+
+// isCommittedLater reports whether the transaction of an offset has ended with a commit.
+func (e *Evidence) isCommittedLater(pending trace.PendingOffset) bool {
+	for _, a := range e.Rec.Acts {
+		if a.Kind != trace.Committed || a.Conn != pending.TransactionalID {
+			continue
+		}
+		isEnd := a.Txn == trace.Commits || a.Txn == trace.Aborts
+		if isEnd && a.Applied && a.Ended > pending.Seconds {
+			return a.Txn == trace.Commits && a.Life != pending.Life // a life with the same id has fenced the transaction
+		}
+	}
+	return false
 }
 
 // ResetPosition returns the cause for a consumer that has applied auto.offset.reset although its group had an offset.

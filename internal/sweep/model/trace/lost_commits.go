@@ -22,6 +22,12 @@ type ExpiredOffset struct {
 	RetentionMillis int64 // of the commit
 }
 
+// A PendingOffset is an offset of an open transaction that a response to a life has lacked.
+type PendingOffset struct {
+	Commit          // with that life, and the time of its request
+	TransactionalID string
+}
+
 // Unsaved returns the last rejected commit of a running life whose group has not come as far since, or nil.
 func (s *State) Unsaved() *RejectedCommit {
 	for _, c := range slices.Backward(s.Rejected) {
@@ -58,9 +64,10 @@ func (t *Trace) unstableLocked(x *exchange, req *kmsg.OffsetFetchRequest) {
 	}
 	for _, o := range wire.FetchedOffsets(req, resp) {
 		r := reader{o.Group, Partition(o.TopicPartition)}
-		for _, offsets := range t.pending {
+		for id, offsets := range t.pending {
 			if pending, isPending := offsets[r]; isPending && pending > o.Offset {
-				t.state.Unstable = add(t.state.Unstable, Commit{r.partition, pending, r.group, x.life, t.events.seconds(x.arrived)})
+				commit := Commit{r.partition, pending, r.group, x.life, t.events.seconds(x.arrived)}
+				t.state.Unstable = add(t.state.Unstable, PendingOffset{commit, id})
 			}
 		}
 	}

@@ -36,7 +36,7 @@ type State struct {
 	Rejected []RejectedCommit `json:",omitempty"` // the first ones
 	Expired  []ExpiredOffset  `json:",omitempty"` // the first ones
 	// Unstable has the first offsets that were pending in a transaction while a life has asked for them without RequireStable.
-	Unstable []Commit `json:",omitempty"`
+	Unstable []PendingOffset `json:",omitempty"`
 	// CommitLag is the longest time from a fetch to its commit.
 	CommitLag time.Duration
 	Survivors []Survivor

@@ -30,14 +30,22 @@ func (r *Result) RepeatOf(f *Finding) Repeat {
 		return repeat
 	}
 	for _, c := range r.planned {
-		if f.testsRetryIn(c) {
-			repeat.Only = text.AppendNew(repeat.Only, cell.AtAnyCall(c))
+		if !f.testsRetryIn(c) || r.hasOtherBug(f, c) {
+			continue
 		}
-		if f.testsRetryIn(c) && faults.Of(c).Class == cell.ClassBadInput {
+		repeat.Only = text.AppendNew(repeat.Only, cell.AtAnyCall(c))
+		if faults.Of(c).Class == cell.ClassBadInput {
 			repeat.Forbid = text.AppendNew(repeat.Forbid, note.Blocked)
 		}
 	}
 	return repeat
+}
+
+// hasOtherBug reports whether a cell shows a bug that is not the finding. It would still break after the finding is fixed.
+func (r *Result) hasOtherBug(f *Finding, c cell.Cell) bool {
+	return slices.ContainsFunc(r.Findings, func(other Finding) bool {
+		return other.Number != f.Number && other.IsBug() && slices.Contains(other.Cells, c.Name())
+	})
 }
 
 // plainestFor returns the cell that has the damage of a problem, and the least other damage.
