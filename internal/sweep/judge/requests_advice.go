@@ -8,6 +8,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/compare/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare/state"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge/cause"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trace"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
@@ -125,7 +126,7 @@ func (end *endState) cureForRepeat(request int, d state.Difference) cause.Cause 
 		return *lost
 	}
 	repeats := cause.RepeatsWork
-	if cause.HasOnlyRetried(end.rec, w.process) {
+	if end.wasRetried(request, d.Sink, w) {
 		repeats = cause.RetriesWork
 	}
 	switch {
@@ -145,6 +146,15 @@ func (end *endState) cureForRepeat(request int, d state.Difference) cause.Cause 
 		return w.cure(repeats, "do not repeat the work because a later step has failed, or make the effect idempotent"+allow)
 	}
 	return cause.Cause{}
+}
+
+// wasRetried reports whether the writer of a sink has repeated the work of a request after an error, and without a crash.
+func (end *endState) wasRetried(request int, sink string, w writer) bool {
+	if !end.wasRepeated(request, sink) {
+		return cause.HasOnlyRetried(end.rec, w.process)
+	}
+	x := end.rec.Requests.Exchanges[request]
+	return cause.IsRetry(end.rec, end.faulty.Between(x.Began, x.Ended, recording.WritesTo(sink, end.rec.Name), nil))
 }
 
 // cureForResentRequest returns what to do about an HTTP handler that has got a request twice, and has done its work twice.

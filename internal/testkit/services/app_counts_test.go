@@ -31,6 +31,8 @@ var appAdvice = []struct {
 	{"send the same key and value in each attempt", func(d *appDesign) bool { return d.Flow == sendThenCommit }},
 	{"turn on idempotence", (*appDesign).hasAvoidableRepeats},
 	{"a record may come again: make the effect idempotent", func(d *appDesign) bool { return !d.Idempotent }},
+	{"do not repeat the work because a later step has failed", func(d *appDesign) bool { return !d.Idempotent }},
+	{"a call that fails may have had its effect: make it idempotent", func(d *appDesign) bool { return !d.Idempotent }},
 }
 
 func (d *appDesign) hasWorkerFlaw() bool {

@@ -78,7 +78,7 @@ func TestProcessToChange(t *testing.T) {
 	tier.Need(t, tier.EndToEnd)
 	base := appDesign{Split: true, Flow: viaOutbox, PollEvery: time.Second / 10, Books: booksBalance, Commits: afterRecord, OnFailure: retries, Orders: 3}
 	r := sweepApp(t, &base)
-	if wantMistakes(t, r, cause.RepeatsWork); r.Findings[0].Process != "worker" || !slices.ContainsFunc(r.Findings[0].Cells, func(c string) bool { return strings.HasPrefix(c, "relay:") }) {
+	if wantMistakes(t, r, cause.RepeatsWork, cause.RetriesWork); r.Findings[0].Process != "worker" || !slices.ContainsFunc(r.Findings[0].Cells, func(c string) bool { return strings.HasPrefix(c, "relay:") }) {
 		t.Errorf("want the relay's cells in a finding about the worker:\n%s", r)
 	}
 	skips := base

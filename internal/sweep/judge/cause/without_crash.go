@@ -14,8 +14,7 @@ import (
 // repeatOfFinishedWork returns the cause if one process has written a record again after another request had failed, or nil.
 // For example, the third insert of a poll fails, and the program begins that poll again.
 func (e *Evidence) repeatOfFinishedWork() *Cause {
-	first, last := e.repeatedWrites()
-	if first == nil {
+	if !e.hasExtraWrite() {
 		return nil
 	}
 	if e.Base.HasPolledTables() {
@@ -24,11 +23,11 @@ func (e *Evidence) repeatOfFinishedWork() *Cause {
 	if e.Path.Has(mayBeStoredDespiteError) {
 		return nil
 	}
-	failures := lists.Filter(e.failuresBetween(first, last), isCallOrWrite)
+	failures := lists.Filter(failuresBeforeRepeat(e.Rec, e.Path), isCallOrWrite)
 	if len(failures) == 0 {
 		return nil
 	}
-	if first.Txn == trace.Inside && failures[0].Txn == trace.Commits {
+	if e.Path.Find((*story.Step).ChangedSink).Txn == trace.Inside && failures[0].Txn == trace.Commits {
 		return nil // the program could not know whether its transaction was stored
 	}
 	c := &Cause{
@@ -59,10 +58,15 @@ func (e *Evidence) isRetry() bool {
 	if e.Rec.Trace.IsShareConsumer() && e.isReadAgain() {
 		return false // the broker has taken the record back, and no join shows that
 	}
-	if first, last := e.repeatedWrites(); first != nil {
-		return len(e.failuresBetween(first, last)) > 0
+	if e.hasExtraWrite() {
+		return IsRetry(e.Rec, e.Path)
 	}
 	return HasOnlyRetried(e.Rec, e.writer())
+}
+
+// IsRetry reports whether one process has made all writes of a path, and has met an error before the last, but no crash and no takeover.
+func IsRetry(r *recording.Recording, path *story.Path) bool {
+	return len(failuresBeforeRepeat(r, path)) > 0
 }
 
 // HasOnlyRetried reports whether a request of a process has failed in a run without a restart, a pause or a rebalance.
@@ -78,21 +82,23 @@ func HasOnlyRetried(r *recording.Recording, process string) bool {
 	return slices.ContainsFunc(acts, func(a trace.Act) bool { return isFailedWork(a) && (process == "" || a.Process == process) })
 }
 
-// repeatedWrites returns the first and the last write of the record to the sink. Both are nil unless it has more writes than without faults.
-func (e *Evidence) repeatedWrites() (first, last *story.Step) {
-	if e.Path == nil || e.Usual == nil || e.Path.Written() <= e.Usual.Written() {
-		return nil, nil
-	}
-	writes := lists.Filter(e.Path.Steps, func(s story.Step) bool { return s.ChangedSink() })
-	return &writes[0], &writes[len(writes)-1]
+// hasExtraWrite reports whether the record has more writes to the sink than without faults.
+func (e *Evidence) hasExtraWrite() bool {
+	return e.Path != nil && e.Usual != nil && e.Path.Written() > e.Usual.Written()
 }
 
-// failuresBetween returns the requests of a process that have failed before the last of two writes. It returns none if a crash or a takeover lies between them.
-func (e *Evidence) failuresBetween(first, last *story.Step) []trace.Act {
+// failuresBeforeRepeat returns the requests of a process that have failed before the last write of a path to its sink.
+// It returns none if a crash or a takeover lies between the first write and the last.
+func failuresBeforeRepeat(r *recording.Recording, path *story.Path) []trace.Act {
+	writes := lists.Filter(path.Steps, func(s story.Step) bool { return s.ChangedSink() })
+	if len(writes) == 0 {
+		return nil
+	}
+	first, last := writes[0], writes[len(writes)-1]
 	if first.Life != last.Life {
 		return nil
 	}
-	earlier := lists.Filter(e.Rec.Acts, func(a trace.Act) bool { return a.Life == first.Life && a.Ended <= last.Seconds })
+	earlier := lists.Filter(r.Acts, func(a trace.Act) bool { return a.Life == first.Life && a.Ended <= last.Seconds })
 	if slices.ContainsFunc(earlier, func(a trace.Act) bool { return a.Kind == trace.Joined && a.Ended > first.Seconds }) {
 		return nil // the partition may have come back without the commit
 	}
