@@ -252,6 +252,9 @@ func (d *deliveries) recordLocked(b *wire.Batch, e *Event, hasTime bool) *hashed
 	switch accepted := e.Result.Outcome == Accepted; {
 	case accepted && stored.From < p.start: // a retry of a batch from before the reset
 		e.Result.Outcome, mayDiffer = Duplicate, true
+		if sent != nil { // or a rule for the first stored attempt would hit each further one
+			sent.stored, sent.offset, sent.connection = true, stored.From, e.Connection
+		}
 	case sent != nil:
 		shown, mayDiffer = sent.record(e, hasTime)
 	case accepted && d.searched && s.wentOn(p, &b.Header):
