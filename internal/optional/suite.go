@@ -176,6 +176,9 @@ func (su *suite) Unfired() []fault.Status {
 	su.mu.Lock()
 	defer su.mu.Unlock()
 	su.unreported = true
+	if su.scope == keptScope {
+		return nil // a rule may be for a later test
+	}
 	return slices.DeleteFunc(su.server.Faults.Unfired(), func(status fault.Status) bool {
 		source := su.sources[status.Rule.String()]
 		if source == fromClass {
@@ -224,6 +227,9 @@ func (su *suite) Warnings() (all []string) {
 		all = append(all, total.String()+"\n"+verdict.NoRetry)
 	} else if total.Untested > 0 {
 		all = append(all, total.String())
+	}
+	if su.scope == keptScope {
+		return all // such a broker often serves a single class, which may send nothing
 	}
 	return append(all, su.shared.Unfired()...)
 }

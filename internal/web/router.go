@@ -63,6 +63,7 @@ func (s *Server) routes() []route {
 		{"GET", "/records/{topic}", []string{"committed", "partition", "offset", "limit", "contains", "decode"}, s.records},
 		{"POST", "/records/{topic}", nil, s.writeRecords},
 		{"POST", "/scenario", []string{"when", "scope"}, s.startScenario},
+		{"POST", "/tests", []string{"alone"}, s.nextTest},
 		{"GET", "/warnings", nil, s.warnings},
 		{"POST", "/reset", nil, s.reset},
 		{"GET", "/metrics", nil, s.metrics.serve},

@@ -11,6 +11,10 @@ import (
 
 // A Suite knows what the running test has declared itself, and what it shares with other tests.
 type Suite interface {
+	// Next begins a test that keeps all records and rules. If it is alone, it gets no rule of the flags.
+	Next(isAlone bool) error
+	// KeepsRecords reports whether the test has begun with Next.
+	KeepsRecords() bool
 	// BeforeOwnRule is called before the test adds a rule.
 	BeforeOwnRule(fault.Rule)
 	// Sharing returns the rules that the test shares with the suite.
@@ -44,6 +48,11 @@ func (c *Conclusion) EndSuite(r *verdict.Report) {
 	}
 }
 
+// isIdleTest reports whether a test has begun with Next, and has written nothing. That is usual there, and no client has to be waited for.
+func (s *Server) isIdleTest() bool {
+	return s.o.Suite.KeepsRecords() && len(s.o.Journal.Topics()) == 0
+}
+
 // testVerdict returns the final verdict on one test of a suite.
 func (s *Server) testVerdict(r verdict.Report, strict bool) Verdict {
 	unfired := s.o.Suite.Unfired()
@@ -64,6 +73,21 @@ func (s *Server) testVerdict(r verdict.Report, strict bool) Verdict {
 		v.Warnings = []string{nothingSent}
 	}
 	return v
+}
+
+// nextTest begins a test of a suite whose tests share their records.
+func (s *Server) nextTest(w http.ResponseWriter, r *http.Request) error {
+	isAlone, err := parseBool(r.URL.Query(), "alone")
+	if err != nil {
+		return err
+	}
+	if s.o.Suite != nil {
+		if err := s.o.Suite.Next(isAlone); err != nil {
+			return err
+		}
+	}
+	w.WriteHeader(http.StatusNoContent)
+	return nil
 }
 
 func (s *Server) warnings(w http.ResponseWriter, _ *http.Request) error {

@@ -129,6 +129,10 @@ func (s *Server) verdict(w http.ResponseWriter, r *http.Request) error {
 	if isTest && s.o.Suite != nil {
 		q = verdict.WithSharing(q, s.o.Suite.Sharing())
 	}
+	isIdle := isTest && s.o.Suite != nil && s.isIdleTest()
+	if isIdle {
+		q.Wait, q.Final = 0, false
+	}
 	extendDeadline(w, q.Wait)
 	report, err := s.computeVerdict(r.Context(), q)
 	if err != nil {
@@ -139,6 +143,8 @@ func (s *Server) verdict(w http.ResponseWriter, r *http.Request) error {
 	}
 	var v Verdict
 	switch {
+	case isIdle:
+		v = NewVerdict(report, Conclusion{Result: verdict.ResultPassed})
 	case !q.Final:
 		v = NewVerdict(report, concludeSoFar(report))
 	case isTest && s.o.Suite != nil:

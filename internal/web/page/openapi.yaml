@@ -725,6 +725,17 @@ paths:
           description: The scenario is invalid. If only a topic is, a part of the scenario may be set up.
           content: {application/json: {schema: {$ref: "#/components/schemas/Error"}, examples: {misspelled: {value: {error: 'unknown key "topcs": want seed, brokers, topics, faults, expect, ignore, identity, broker-config, group-config, strict, unknown-producer, kafka-version, partitioner or sweep; did you mean "topics"?'}}}}}
         "413": {$ref: "#/components/responses/TooLarge"}
+  /tests:
+    post:
+      summary: Begin the next test, and keep all records
+      description: |
+        For a suite whose tests share their topics. The next verdict is only about later requests, and with `test=true` it also passes without records.
+        The rules of the flags begin again. Other rules stay as they are, and need not fire.
+      parameters:
+        - {name: alone, in: query, description: The test gets no rule of the flags., schema: {type: boolean}}
+      responses:
+        "204": {description: Done.}
+        "400": {$ref: "#/components/responses/Bad"}
   /warnings:
     get:
       summary: The warnings about all tests so far
