@@ -32,6 +32,7 @@
   <properties>
     <revision>0.0.0</revision>
     <junit.version>5.14.5</junit.version>
+    <spring.version>7.1.1</spring.version>
     <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
   </properties>

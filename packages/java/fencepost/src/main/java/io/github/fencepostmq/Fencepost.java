@@ -109,6 +109,11 @@ public final class Fencepost implements BeforeEachCallback, AfterEachCallback, A
     }
   }
 
+  /** Reports whether this is the broker of a sweep. */
+  boolean isOfSweep() {
+    return process == null;
+  }
+
   /** Returns the address for Kafka clients. */
   public String bootstrapServers() {
     return bootstrapServers;
