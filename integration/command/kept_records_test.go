@@ -8,6 +8,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
 	"github.com/fencepostmq/fencepost/internal/web"
@@ -73,6 +74,25 @@ func TestTestsThatKeepRecords(t *testing.T) {
 	b.nextTest(t, "?alone=true")
 	if rules := b.rules(t); len(rules) != 0 {
 		t.Errorf("a test that is alone has the rules %v", rules)
+	}
+}
+
+// TestConsumerThatOutlivesTests has a Fetch that waits since the test before.
+func TestConsumerThatOutlivesTests(t *testing.T) {
+	t.Parallel()
+	b, ctx := startCommandBroker(t, "--drop-acks"), commandtest.Context(t)
+	client := b.producer(t, kgo.ConsumerGroup("billing"), kgo.ConsumeTopics("orders"), kgo.DisableAutoCommit(), kgo.FetchMaxWait(time.Minute))
+	for n := range 5 {
+		b.nextTest(t, "")
+		if err := sendOrder(ctx, client, n, false); err != nil {
+			t.Fatal(err)
+		}
+		if err := client.CommitRecords(ctx, client.PollFetches(ctx).Records()...); err != nil {
+			t.Fatal(err)
+		}
+		if v := b.verdictOfTest(t); !v.OK || !strings.Contains(v.Text, "consumed 1 record of orders: 0 read again, 0 skipped, lag 0") {
+			t.Fatalf("test %d:\n%s", n, v.Text)
+		}
 	}
 }
 

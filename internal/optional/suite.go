@@ -35,6 +35,8 @@ type suite struct {
 	strict  bool
 	scope   string // of its scenario
 
+	expectsRecords bool // its scenario has a number of records; only with keptScope
+
 	// These are about all tests.
 	shared     fault.Tally         // of the rules from a class or the flags
 	undone     map[string]bool     // the flags that a scenario has undone

@@ -11,10 +11,12 @@ import (
 
 // A Suite knows what the running test has declared itself, and what it shares with other tests.
 type Suite interface {
-	// Next begins a test that keeps all records and rules. If it is alone, it gets no rule of the flags.
-	Next(isAlone bool) error
-	// KeepsRecords reports whether the test has begun with Next.
-	KeepsRecords() bool
+	// Begin begins a test that keeps all records and its own rules. Its scenario says what passes. If it is alone, it gets no rule of the flags.
+	Begin(scenario []byte, isAlone bool) error
+	// End begins the time after such a test, which has a verdict of its own.
+	End()
+	// MayBeIdle reports whether the test has begun with Begin, and expects no records.
+	MayBeIdle() bool
 	// BeforeOwnRule is called before the test adds a rule.
 	BeforeOwnRule(fault.Rule)
 	// Sharing returns the rules that the test shares with the suite.
@@ -48,9 +50,9 @@ func (c *Conclusion) EndSuite(r *verdict.Report) {
 	}
 }
 
-// isIdleTest reports whether a test has begun with Next, and has written nothing. That is usual there, and no client has to be waited for.
+// isIdleTest reports whether a test has begun with Begin, and has written nothing. That is usual there, and no client has to be waited for.
 func (s *Server) isIdleTest() bool {
-	return s.o.Suite.KeepsRecords() && len(s.o.Journal.Topics()) == 0
+	return s.o.Suite.MayBeIdle() && len(s.o.Journal.Topics()) == 0
 }
 
 // testVerdict returns the final verdict on one test of a suite.
@@ -75,16 +77,28 @@ func (s *Server) testVerdict(r verdict.Report, strict bool) Verdict {
 	return v
 }
 
-// nextTest begins a test of a suite whose tests share their records.
-func (s *Server) nextTest(w http.ResponseWriter, r *http.Request) error {
+// beginTest begins a test of a suite whose tests share their records.
+func (s *Server) beginTest(w http.ResponseWriter, r *http.Request) error {
 	isAlone, err := parseBool(r.URL.Query(), "alone")
 	if err != nil {
 		return err
 	}
+	scenario, err := readBody(w, r)
+	if err != nil {
+		return err
+	}
 	if s.o.Suite != nil {
-		if err := s.o.Suite.Next(isAlone); err != nil {
-			return err
+		if err := s.o.Suite.Begin(scenario, isAlone); err != nil {
+			return badRequest(err.Error(), "", "")
 		}
+	}
+	w.WriteHeader(http.StatusNoContent)
+	return nil
+}
+
+func (s *Server) endTest(w http.ResponseWriter, _ *http.Request) error {
+	if s.o.Suite != nil {
+		s.o.Suite.End()
 	}
 	w.WriteHeader(http.StatusNoContent)
 	return nil

@@ -139,7 +139,12 @@ func (j *Journal) fetched(ctx context.Context, r *request, fetch *kmsg.FetchRequ
 		resp = nil
 	}
 	var all []fetched
-	j.withLock(func() { all = j.findFetchedLocked(r, fetch, resp) })
+	j.withLock(func() {
+		if j.state.keepsRecords {
+			r.state = j.state // a Fetch may wait from before the reset, and return the records after it
+		}
+		all = j.findFetchedLocked(r, fetch, resp)
+	})
 	if len(all) == 0 {
 		return
 	}

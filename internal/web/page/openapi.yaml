@@ -733,9 +733,21 @@ paths:
         The rules of the flags begin again. Other rules stay as they are, and need not fire.
       parameters:
         - {name: alone, in: query, description: The test gets no rule of the flags., schema: {type: boolean}}
+      requestBody:
+        description: A scenario that only says what passes, with `expect`, `ignore`, `identity`, `strict`, or the `records` of topics.
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/Scenario"}
+            examples: {duplicates: {value: {expect: at-least-once}}}
       responses:
         "204": {description: Done.}
         "400": {$ref: "#/components/responses/Bad"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+    delete:
+      summary: End such a test
+      description: The time until the next test has its own verdict, with the rules and options of this one. It expects no number of records.
+      responses:
+        "204": {description: Done.}
   /warnings:
     get:
       summary: The warnings about all tests so far

@@ -9,6 +9,7 @@ import io.github.fencepostmq.EmbeddedKafka;
 import io.github.fencepostmq.EmbeddedKafkaCondition;
 import io.github.fencepostmq.EmbeddedKafkaKraftBroker;
 import io.github.fencepostmq.KeepAcks;
+import io.github.fencepostmq.Scenario;
 import io.github.fencepostmq.StoredRecord;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
@@ -145,6 +146,29 @@ class DropAcksTest {
     Map<String, String> failures = failuresOf(3, SendsBeforeAll.class, ExemptClass.class);
     assertThat(failures).containsOnlyKeys("SendsBeforeAll");
     assertThat(failures.get("SendsBeforeAll")).contains("while no test ran", "o-5");
+  }
+
+  @Scenario(expect = "at-least-once")
+  static class AtLeastOnce extends SendsBeforeAll {
+    @Test
+    void duplicates(EmbeddedKafkaBroker broker) {
+      send(broker, "o-7", false);
+    }
+
+    @Test
+    @Scenario(topics = "{name: orders, records: 1}")
+    void forgetsItsRecord() {}
+
+    @Test
+    @Scenario(faults = "disconnect after produce")
+    void hasARule() {}
+  }
+
+  @Test
+  void scenarioSaysWhatPasses() {
+    Map<String, String> failures = failuresOf(4, AtLeastOnce.class);
+    assertThat(failures).containsOnlyKeys("forgetsItsRecord", "hasARule");
+    assertThat(failures.get("hasARule")).contains("only say what passes");
   }
 
   @Test

@@ -1,6 +1,8 @@
 package io.github.fencepostmq;
 
 import java.lang.reflect.Method;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -11,6 +13,8 @@ import org.springframework.test.context.TestContextAnnotationUtils;
 /** Tells a broker with {@code --drop-acks} when tests begin and end, and asks for its verdicts. The time between two tests has its own verdict. */
 final class DroppedAcks {
   private static final String PROPERTY = "fencepost.drop-acks";
+  private static final String NOTHING = "nothing";
+  private static final String HELP = "@Scenario takes options such as expect = \"at-least-once\", and @KeepAcks exempts a test from " + PROPERTY;
 
   private final Fencepost broker;
 
@@ -24,7 +28,7 @@ final class DroppedAcks {
 
   DroppedAcks(Fencepost broker, boolean dropsAtStart) {
     this.broker = broker;
-    begin(dropsAtStart);
+    begin(dropsAtStart, null);
   }
 
   /** Reports whether the system property is set. {@code java -Dfencepost.drop-acks} gives it an empty value. */
@@ -43,8 +47,10 @@ final class DroppedAcks {
 
   void beforeTest(Class<?> tests, Method method) {
     test.lock();
-    judgeOutsideOfTests();
-    begin(!isExempt(tests) && !AnnotatedElementUtils.hasAnnotation(method, KeepAcks.class));
+    Scenario ofClass = TestContextAnnotationUtils.findMergedAnnotation(tests, Scenario.class);
+    Scenario own = AnnotatedElementUtils.findMergedAnnotation(method, Scenario.class);
+    judgeOutsideOfTests(ofClass == null ? "" : ofClass.expect()); // the application has started before the class was known
+    begin(!isExempt(tests) && !AnnotatedElementUtils.hasAnnotation(method, KeepAcks.class), own == null ? ofClass : own);
   }
 
   /** Throws an AssertionError if the test has done damage. A test that has failed anyway does not wait for retries. */
@@ -53,8 +59,8 @@ final class DroppedAcks {
       return; // something has failed before beforeTest
     }
     try {
-      String failure = verdict(hasFailed ? "0s" : "5s");
-      begin(isJudged); // an exempt test may still have records on their way
+      String failure = verdict(hasFailed ? "0s" : "5s", "");
+      end();
       if (failure != null) {
         throw new AssertionError(failure);
       }
@@ -67,8 +73,8 @@ final class DroppedAcks {
   void afterClass() {
     test.lock();
     try {
-      judgeOutsideOfTests();
-      begin(isJudged);
+      judgeOutsideOfTests("");
+      end();
       String failures = String.join("\n", outsideOfTests);
       outsideOfTests.clear();
       if (!failures.isEmpty()) {
@@ -85,24 +91,31 @@ final class DroppedAcks {
     afterClass();
   }
 
-  private void judgeOutsideOfTests() {
-    String failure = verdict("5s");
+  private void judgeOutsideOfTests(String expect) {
+    String failure = verdict("5s", expect);
     if (failure != null) {
       outsideOfTests.add(failure);
     }
   }
 
-  private void begin(boolean dropsAcks) {
-    broker.request("POST", "/tests?alone=" + !dropsAcks);
-    isJudged = dropsAcks;
+  /** The scenario may be null. */
+  private void begin(boolean dropsAcks, Scenario scenario) {
+    isJudged = false; // if the scenario is invalid
+    broker.request("POST", "/tests?alone=" + !dropsAcks, scenario == null ? "" : Fencepost.yaml(scenario));
+    isJudged = dropsAcks && (scenario == null || !scenario.expect().equals(NOTHING));
   }
 
-  /** Returns the text of the verdict, or null if it has passed. */
-  private String verdict(String wait) {
-    if (!isJudged) {
+  private void end() {
+    broker.request("DELETE", "/tests");
+  }
+
+  /** Returns the text of the verdict, or null if it has passed. Unless expect is empty, it replaces the promise of the scenario. */
+  private String verdict(String wait, String expect) {
+    if (!isJudged || expect.equals(NOTHING)) {
       return null;
     }
-    Map<?, ?> verdict = Json.object(broker.request("GET", "/verdict?final=true&test=true&language=java&wait=" + wait));
-    return Boolean.TRUE.equals(verdict.get("ok")) ? null : (String) verdict.get("text");
+    String query = "final=true&test=true&language=java&wait=" + wait + "&expect=" + URLEncoder.encode(expect, StandardCharsets.UTF_8);
+    Map<?, ?> verdict = Json.object(broker.request("GET", "/verdict?" + query));
+    return Boolean.TRUE.equals(verdict.get("ok")) ? null : verdict.get("text") + HELP;
   }
 }

@@ -396,7 +396,7 @@ public final class Fencepost implements BeforeEachCallback, AfterEachCallback, A
         .or(() -> context.getParent().flatMap(Fencepost::scenario));
   }
 
-  private static String yaml(Scenario s) {
+  static String yaml(Scenario s) {
     return "{topics: " + yaml(s.topics()) + ", faults: " + yaml(s.faults())
         + (s.expect().isEmpty() ? "" : ", expect: " + Json.write(s.expect()))
         + (s.strict() ? ", strict: true" : "")
