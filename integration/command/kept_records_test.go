@@ -8,7 +8,6 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
 	"github.com/fencepostmq/fencepost/internal/web"
@@ -41,7 +40,7 @@ func (b *ruleBroker) verdictOfTest(t *testing.T) (v web.Verdict) {
 	return v
 }
 
-func (b *ruleBroker) producer(t *testing.T, options ...kgo.Opt) *kgo.Client {
+func (b *ruleBroker) client(t *testing.T, options ...kgo.Opt) *kgo.Client {
 	t.Helper()
 	client, err := kgo.NewClient(append(options, kgo.SeedBrokers(b.addr), kgo.DefaultProduceTopic("orders"), kgo.ProducerLinger(0))...)
 	if err != nil {
@@ -54,7 +53,7 @@ func (b *ruleBroker) producer(t *testing.T, options ...kgo.Opt) *kgo.Client {
 func TestTestsThatKeepRecords(t *testing.T) {
 	t.Parallel()
 	b := startCommandBroker(t, "--drop-acks")
-	plain := b.producer(t, kgo.DisableIdempotentWrite())
+	plain := b.client(t, kgo.DisableIdempotentWrite())
 	send := func(key string) {
 		if err := plain.ProduceSync(commandtest.Context(t), kgo.KeyStringRecord(key, "an order")).FirstErr(); err != nil {
 			t.Fatal(err)
@@ -81,13 +80,13 @@ func TestTestsThatKeepRecords(t *testing.T) {
 func TestConsumerThatOutlivesTests(t *testing.T) {
 	t.Parallel()
 	b, ctx := startCommandBroker(t, "--drop-acks"), commandtest.Context(t)
-	client := b.producer(t, kgo.ConsumerGroup("billing"), kgo.ConsumeTopics("orders"), kgo.DisableAutoCommit(), kgo.FetchMaxWait(time.Minute))
+	producer, consumer := b.client(t), b.client(t, kgo.ConsumerGroup("billing"), kgo.ConsumeTopics("orders"), kgo.DisableAutoCommit())
 	for n := range 5 {
 		b.nextTest(t, "")
-		if err := sendOrder(ctx, client, n, false); err != nil {
+		if err := sendOrder(ctx, producer, n, false); err != nil {
 			t.Fatal(err)
 		}
-		if err := client.CommitRecords(ctx, client.PollFetches(ctx).Records()...); err != nil {
+		if err := consumer.CommitRecords(ctx, consumer.PollFetches(ctx).Records()...); err != nil {
 			t.Fatal(err)
 		}
 		if v := b.verdictOfTest(t); !v.OK || !strings.Contains(v.Text, "consumed 1 record of orders: 0 read again, 0 skipped, lag 0") {
@@ -107,7 +106,7 @@ func TestProducerThatOutlivesTests(t *testing.T) {
 			if isTransactional {
 				options = append(options, kgo.TransactionalID("billing"))
 			}
-			producer, sent := b.producer(t, options...), make(chan struct{})
+			producer, sent := b.client(t, options...), make(chan struct{})
 			ctx, stop := context.WithCancel(commandtest.Context(t))
 			var running sync.WaitGroup
 			defer running.Wait()

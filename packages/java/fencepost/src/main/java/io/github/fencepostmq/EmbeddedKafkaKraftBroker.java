@@ -121,8 +121,7 @@ public class EmbeddedKafkaKraftBroker implements EmbeddedKafkaBroker {
   }
 
   private String[] flags() {
-    // Kafka accepts a producer that it does not know, such as one of a cached context at the same port.
-    List<String> flags = new ArrayList<>(List.of("--brokers=" + count, "--unknown-producer=accept", "--server-property=num.partitions=" + partitions));
+    List<String> flags = new ArrayList<>(List.of("--brokers=" + count, "--server-property=num.partitions=" + partitions));
     properties.forEach((name, value) -> flags.add("--server-property=" + name + "=" + value));
     if (Arrays.stream(ports).anyMatch(port -> port != 0)) {
       flags.add("--server-property=port=" + Arrays.stream(ports).mapToObj(String::valueOf).collect(Collectors.joining(",")));
