@@ -14,7 +14,10 @@ import (
 
 // propertyOptions returns the options for --server-property. hasAddress says that they choose where the brokers listen.
 func (f *rootFlags) propertyOptions(cmd *cobra.Command, log *zap.Logger) (o []kafkatest.Option, hasAddress bool, _ error) {
-	if len(f.serverProperties) > 0 && cmd.ArgsLenAtDash() >= 0 {
+	if len(f.serverProperties) == 0 {
+		return nil, false, nil
+	}
+	if cmd.ArgsLenAtDash() >= 0 {
 		return nil, false, errors.New("--server-property is for a broker without a program: use --broker-config and --listen")
 	}
 	p, err := configs.ParseServerProperties(f.serverProperties)
@@ -24,6 +27,7 @@ func (f *rootFlags) propertyOptions(cmd *cobra.Command, log *zap.Logger) (o []ka
 	for _, name := range p.Unknown {
 		log.Warn(fmt.Sprintf("%.200q is no broker config of Kafka, and has no effect", name))
 	}
+	o = append(o, func(c *server.Config) error { c.Broker.InitialRebalanceDelay = p.InitialDelay; return nil })
 	for _, setting := range p.Effective {
 		o = append(o, kafkatest.BrokerConfig(setting))
 	}

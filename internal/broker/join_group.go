@@ -18,7 +18,7 @@ import (
 //
 // Differences from Apache Kafka:
 //   - The first generation of a group does not wait for more members:
-//     group.initial.rebalance.delay.ms is 0, and 3000 by default in Kafka.
+//     group.initial.rebalance.delay.ms is 0 without --server-property, and 3000 by default in Kafka.
 //   - A group has at most 1,000 members (GROUP_MAX_SIZE_REACHED). There are limits for
 //     protocols, groups and memory (POLICY_VIOLATION); see package group.
 //   - The leader's response lists members in the order in which they joined. If the

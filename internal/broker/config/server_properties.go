@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -8,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	texts "github.com/fencepostmq/fencepost/internal/text"
 )
@@ -20,7 +22,15 @@ type ServerProperties struct {
 	Listen    []string // as ADDR or ADDR=ADVERTISED
 	Ports     []int    // one for each broker, if Listen is empty and the settings have several
 	Unknown   []string // names that Kafka ignores, too
+
+	InitialDelay time.Duration // for which an empty group waits for more members
 }
+
+const initialDelayName = "group.initial.rebalance.delay.ms"
+
+// minInitialDelay is about as long as an embedded Kafka takes for a first rebalance. Tests rely on that: without it, the first
+// of two consumers that start together would get all partitions.
+const minInitialDelay = 100 * time.Millisecond
 
 // ofRealCluster matches the settings that only replicas, controllers, disks and threads need, so that no client can miss their effect.
 var ofRealCluster = texts.Regexp(`^(` + strings.Join([]string{
@@ -30,8 +40,8 @@ var ofRealCluster = texts.Regexp(`^(` + strings.Join([]string{
 	`(socket|queued|metrics|kafka\.metrics|unstable)\.`,
 	`log\.(dirs?=|(flush|index|roll|segment)\.|preallocate=|cleaner\.(enable=|dedupe\.|io\.))`,
 	`(process\.roles|num\.replica\.fetchers|auto\.leader\.rebalance\.enable|control\.plane\.listener\.name|fetch\.max\.bytes|server\.max\.startup\.time\.ms)=`,
-	// Fencepost begins a rebalance at once, and has no bounds for the configs of a group.
-	`group\.([\w.]*initial\.rebalance\.delay\.ms=|(consumer|share|streams)\.(min|max)\.[\w.]+\.ms=)`,
+	// A Streams group begins at once, and the configs of a group have no bounds.
+	`group\.(streams\.initial\.rebalance\.delay\.ms=|(consumer|share|streams)\.(min|max)\.[\w.]+\.ms=)`,
 	`(delete\.topic\.enable|group\.share\.enable)=true$`,
 }, "|") + `)`)
 
@@ -55,7 +65,7 @@ func ParseServerProperties(settings []string) (ServerProperties, error) {
 		switch setting := name + "=" + values[name]; {
 		case effectiveDefinition(name) != nil:
 			p.Effective = append(p.Effective, setting)
-		case slices.Contains(listenerNames, name):
+		case name == initialDelayName, slices.Contains(listenerNames, name):
 		case CheckSetting(setting) != nil:
 			p.Unknown = append(p.Unknown, name)
 		case !ofRealCluster().MatchString(setting):
@@ -65,7 +75,13 @@ func ParseServerProperties(settings []string) (ServerProperties, error) {
 	if unserved != nil {
 		return p, fmt.Errorf("cannot serve %s: remove that setting, or keep Kafka for this test; see fencepost docs apis#configs", texts.Printable(texts.JoinAnd(unserved)))
 	}
-	return p, p.readAddresses(values)
+	millis, err := strconv.ParseUint(cmp.Or(values[initialDelayName], "0"), 10, 31)
+	if err != nil {
+		return p, fmt.Errorf("invalid %s %.40q: want a number of milliseconds", initialDelayName, values[initialDelayName])
+	}
+	p.InitialDelay = max(minInitialDelay, time.Duration(millis)*time.Millisecond)
+	err = p.readAddresses(values)
+	return p, err
 }
 
 // readAddresses sets Listen or Ports. As in Kafka, listeners takes precedence over port.

@@ -3,6 +3,7 @@ package config
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 )
@@ -18,6 +19,7 @@ func TestParseServerProperties(t *testing.T) {
 			"transaction.state.log.replication.factor=1", "share.coordinator.state.topic.min.isr=1", "offsets.topic.num.partitions=1", "log.dir=target/kafka",
 			"group.initial.rebalance.delay.ms=0", "num.io.threads=1", "delete.topic.enable=true", "controlled.shutdown.enable=true", "replica.fetch.max.bytes=9",
 		}, ServerProperties{}},
+		"a longer delay":    {list{"group.initial.rebalance.delay.ms=3000"}, ServerProperties{InitialDelay: 3 * time.Second}},
 		"a client's config": {list{"auto.offset.reset=earliest"}, ServerProperties{Unknown: list{"auto.offset.reset"}}},
 		"a port":            {list{"port=9092"}, ServerProperties{Listen: list{"127.0.0.1:9092"}}},
 		"several ports":     {list{"port=9092,0,0"}, ServerProperties{Ports: []int{9092, 0, 0}}},
@@ -29,6 +31,7 @@ func TestParseServerProperties(t *testing.T) {
 		"those of the embedded cluster": {list{"listeners=EXTERNAL://localhost:0,CONTROLLER://localhost:0"}, ServerProperties{Listen: list{"localhost:0"}}},
 	} {
 		t.Run(name, func(t *testing.T) {
+			c.want.InitialDelay = max(c.want.InitialDelay, minInitialDelay)
 			got, err := ParseServerProperties(c.settings)
 			if diff := cmp.Diff(c.want, got); err != nil || diff != "" {
 				t.Errorf("error %v, and (-want +got):\n%s", err, diff)

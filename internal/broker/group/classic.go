@@ -41,6 +41,7 @@ type classicGroup struct {
 	subscribedTopics []string // of this generation, sorted; nil if unknown
 	joinTimer        timer    // ends the wait for JoinGroup requests
 	syncTimer        timer    // ends the wait for SyncGroup requests
+	isGathering      bool     // the first generation waits for more members
 }
 
 // consumerProtocolType is the protocol type of consumers. Members of other types,
@@ -312,7 +313,7 @@ func (g *classicGroup) rebalance() {
 }
 
 // prepareRebalance asks all members to join again. The first generation of a group
-// does not wait for more members, as with group.initial.rebalance.delay.ms=0.
+// waits for more members only for Coordinator.InitialDelay.
 func (g *classicGroup) prepareRebalance() {
 	if g.state == CompletingRebalance {
 		for _, m := range g.members {
@@ -324,6 +325,11 @@ func (g *classicGroup) prepareRebalance() {
 	g.syncTimer.stop()
 	first := g.state == Empty
 	g.state = PreparingRebalance
+	g.isGathering = first && g.c.InitialDelay > 0
+	if g.isGathering {
+		g.c.startTimerLocked(&g.joinTimer, min(g.c.InitialDelay, g.longestRebalanceTimeout()), g.completeRebalance)
+		return
+	}
 	if first || g.allJoined() {
 		g.completeRebalance()
 		return
@@ -332,7 +338,7 @@ func (g *classicGroup) prepareRebalance() {
 }
 
 func (g *classicGroup) completeIfAllJoined() {
-	if g.state == PreparingRebalance && g.allJoined() {
+	if g.state == PreparingRebalance && !g.isGathering && g.allJoined() {
 		g.completeRebalance()
 	}
 }
@@ -346,6 +352,7 @@ func (g *classicGroup) allJoined() bool {
 // completeRebalance makes the next generation of the members that joined.
 func (g *classicGroup) completeRebalance() {
 	g.joinTimer.stop()
+	g.isGathering = false
 	for _, m := range slices.Clone(g.members) {
 		if m.awaitingJoin == nil && m.instanceID == nil {
 			g.remove(m)

@@ -31,6 +31,17 @@ func TestJoin(t *testing.T) {
 			{join("A", requireMemberID), "A-1: generation 1, consumer range, leader A-1, members A-1"},
 			{describeClassic("g"), `CompletingRebalance "consumer" "" A-1(,)`},
 		},
+		"the first generation waits for the initial delay": {
+			{func(h *harness) string { h.InitialDelay = time.Second; return "" }, ""},
+			{join("A"), "waits"},
+			{join("B"), "waits"},
+			sleep(time.Second),
+			{receive("A"), "A-1: generation 1, consumer range, leader A-1, members A-1 B-2"},
+			{receive("B"), "B-2: generation 1, consumer range, leader A-1"},
+			{join("C"), "waits"},
+			{join("A"), "waits"},
+			{join("B"), "B-2: generation 2, consumer range, leader A-1"},
+		},
 		"members vote for a protocol": {
 			{join("A", withProtocols("sticky", "range")), "A-1: generation 1, consumer sticky, leader A-1, members A-1"},
 			{join("B", withProtocols("range", "sticky")), "waits"},
