@@ -115,9 +115,8 @@ func poll(raw syscall.RawConn, events int16) (found bool) {
 		return false
 	}
 	raw.Control(func(fd uintptr) { //nolint:errcheck // this process has closed the connection
-		p := []unix.PollFd{{Fd: int32(fd), Events: events}}
-		n, err := unix.Poll(p, 0)
-		found = err == nil && n > 0 && p[0].Revents&(events|unix.POLLERR|unix.POLLHUP) != 0
+		p := unix.PollFd{Fd: int32(fd), Events: events}
+		found = quickPoll(&p) && p.Revents&(events|unix.POLLERR|unix.POLLHUP) != 0
 	})
 	return found
 }

@@ -5,6 +5,8 @@ package wire
 import (
 	"syscall"
 	"unsafe"
+
+	"golang.org/x/sys/unix"
 )
 
 // quickRead and quickWrite use a socket that does not block, and do not tell the runtime. It would wake its monitor thread
@@ -19,4 +21,11 @@ func quickSyscall(call uintptr, fd int, p []byte) (int, error) {
 		return -1, errno
 	}
 	return int(n), nil
+}
+
+// quickPoll is poll(2) of one descriptor, without a wait. The runtime does not know of it, as of quickRead.
+func quickPoll(p *unix.PollFd) (isReady bool) {
+	var noWait unix.Timespec
+	n, _, errno := unix.RawSyscall6(unix.SYS_PPOLL, uintptr(unsafe.Pointer(p)), 1, uintptr(unsafe.Pointer(&noWait)), 0, 0, 0)
+	return errno == 0 && n > 0
 }
