@@ -36,6 +36,34 @@ func TestReassignment(t *testing.T) {
 	}
 }
 
+func TestReassignmentToStoppedBroker(t *testing.T) {
+	b := startBroker(t, Options{Brokers: 2})
+	b.mustCreateTopic("orders", 1, nil)
+	c := b.connect()
+	reassign := func(replicas ...int32) {
+		req := reassignRequest("orders", replicas...)
+		req.Version = 0
+		want(t, "error", codeName(c.do(req).(*kmsg.AlterPartitionAssignmentsResponse).Topics[0].Partitions[0].ErrorCode), "NONE")
+	}
+	state := func() string {
+		lead := b.partition("orders", 0).lead.Load()
+		s := fmt.Sprintf("leader %d of %v", lead.Leader, lead.Replicas)
+		for _, topic := range c.do(kmsg.NewPtrListPartitionReassignmentsRequest()).(*kmsg.ListPartitionReassignmentsResponse).Topics {
+			s += fmt.Sprintf(", adding %v, removing %v", topic.Partitions[0].AddingReplicas, topic.Partitions[0].RemovingReplicas)
+		}
+		return s
+	}
+	reassign(1)
+	b.SetAlive(2, false)
+	reassign(2)
+	want(t, "while it waits", state(), "leader 1 of [2 1], adding [2], removing [1]")
+	reassign()
+	want(t, "after it is cancelled", state(), "leader 1 of [1]")
+	reassign(2)
+	b.SetAlive(2, true)
+	want(t, "when the broker is back", state(), "leader 2 of [2]")
+}
+
 func quotaRequest(users ...string) *kmsg.AlterClientQuotasRequest {
 	req := kmsg.NewPtrAlterClientQuotasRequest()
 	for _, name := range users {

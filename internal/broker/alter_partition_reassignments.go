@@ -3,6 +3,7 @@ package broker
 import (
 	"slices"
 
+	"github.com/fencepostmq/fencepost/internal/cluster"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -12,9 +13,11 @@ import (
 // Behavior:
 //   - The leader stays if it is one of the new replicas. Else the first living one leads.
 //   - From version 1 on a request can forbid another number of replicas (KIP-860).
+//   - While a new replica is down, the partition also keeps its old ones. Until then a request can cancel the reassignment.
 //
-// Difference from Apache Kafka: a reassignment is complete at once, also to a broker that is down, because the brokers share
-// the data. So there is never one to cancel.
+// Differences from Apache Kafka:
+//   - A reassignment to running brokers is complete at once, because the brokers share the data.
+//   - --data does not save a waiting reassignment, so after a restart the partition has the old and the new replicas.
 
 func (b *Broker) alterPartitionReassignments(r *kmsg.AlterPartitionAssignmentsRequest) kmsg.Response {
 	resp := r.ResponseKind().(*kmsg.AlterPartitionAssignmentsResponse)
@@ -40,16 +43,37 @@ func (b *Broker) reassignLocked(topic string, number int32, replicas []int32, ma
 		return errorf(kerr.UnknownTopicOrPartition, "Unable to find a topic named %s.", topic)
 	case p == nil:
 		return errorf(kerr.UnknownTopicOrPartition, "Unable to find partition %s:%d.", topic, number)
-	case replicas == nil:
+	case replicas == nil && p.reassignment == nil:
 		return errorf(kerr.NoReassignmentInProgress, "")
+	}
+	from := p.lead.Load().Replicas
+	if p.reassignment != nil {
+		from = p.reassignment.From
+	}
+	if replicas == nil { // it cancels the reassignment
+		p.setReplicas(from, nil, b.alive)
+		return nil
 	}
 	if err := b.checkReplicas(replicas, 0); err != nil {
 		return err
 	}
-	lead := p.lead.Load()
-	if !mayChangeFactor && len(replicas) != len(lead.Replicas) {
-		return errorf(kerr.InvalidReplicationFactor, "The replication factor is changed from %d to %d", len(lead.Replicas), len(replicas))
+	if !mayChangeFactor && len(replicas) != len(from) {
+		return errorf(kerr.InvalidReplicationFactor, "The replication factor is changed from %d to %d", len(from), len(replicas))
 	}
-	p.setLead(lead.Reassign(slices.Clone(replicas), b.alive))
+	p.reassign(&cluster.Reassignment{From: from, To: slices.Clone(replicas)}, b.alive)
 	return nil
+}
+
+// reassign completes a reassignment, or lets it wait. The caller is in changeLeaders.
+func (p *partition) reassign(r *cluster.Reassignment, alive cluster.Set) {
+	if r.CanComplete(alive) {
+		p.setReplicas(r.To, nil, alive)
+	} else {
+		p.setReplicas(r.Meanwhile(), r, alive)
+	}
+}
+
+func (p *partition) setReplicas(replicas []int32, waiting *cluster.Reassignment, alive cluster.Set) {
+	p.reassignment = waiting
+	p.setLead(p.lead.Load().Reassign(replicas, alive))
 }

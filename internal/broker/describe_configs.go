@@ -64,7 +64,7 @@ func (b *Broker) describeResource(at wire.AdvertisedAddr, r *kmsg.DescribeConfig
 	defer b.mu.RUnlock()
 	switch req.ResourceType {
 	case kmsg.ConfigResourceTypeTopic:
-		if problem := topicNameProblem(req.ResourceName); problem != "" {
+		if problem := config.TopicNameProblem(req.ResourceName); problem != "" {
 			return nil, errorf(kerr.InvalidTopicException, "Topic name is invalid: %s", problem)
 		}
 		if b.topics[req.ResourceName] == nil {

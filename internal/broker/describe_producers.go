@@ -1,6 +1,7 @@
 package broker
 
 import (
+	"github.com/fencepostmq/fencepost/internal/broker/config"
 	"github.com/fencepostmq/fencepost/internal/producer"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -21,7 +22,7 @@ func (b *Broker) describeProducers(node int32, r *kmsg.DescribeProducersRequest)
 	for _, req := range r.Topics {
 		t := b.topicByName(req.Topic)
 		notFound := errorf(kerr.UnknownTopicOrPartition, "there is no such partition")
-		if topicNameProblem(req.Topic) != "" {
+		if config.TopicNameProblem(req.Topic) != "" {
 			notFound = errorf(kerr.InvalidTopicException, "the topic name is invalid")
 		}
 		entry := kmsg.DescribeProducersResponseTopic{Topic: req.Topic}

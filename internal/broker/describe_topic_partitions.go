@@ -3,6 +3,7 @@ package broker
 import (
 	"slices"
 
+	"github.com/fencepostmq/fencepost/internal/broker/config"
 	"github.com/fencepostmq/fencepost/internal/cluster"
 	"github.com/fencepostmq/fencepost/internal/wire"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -95,7 +96,7 @@ func (b *Broker) describeTopic(name string, first, limit int) (resp kmsg.Describ
 	t := b.topicByName(name)
 	if t == nil {
 		resp.ErrorCode = kerr.UnknownTopicOrPartition.Code
-		if topicNameProblem(name) != "" {
+		if config.TopicNameProblem(name) != "" {
 			resp.ErrorCode = kerr.InvalidTopicException.Code
 		}
 		return resp, 0

@@ -3,6 +3,7 @@ package broker
 import (
 	"slices"
 
+	"github.com/fencepostmq/fencepost/internal/broker/config"
 	"github.com/fencepostmq/fencepost/internal/cluster"
 	"github.com/fencepostmq/fencepost/internal/wire"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -120,7 +121,7 @@ func (b *Broker) metadataByName(name string, create bool, alive cluster.Set) kms
 	}
 	resp := kmsg.NewMetadataResponseTopic()
 	resp.Topic, resp.IsInternal, resp.ErrorCode = &name, isInternal(name), kerr.UnknownTopicOrPartition.Code
-	if topicNameProblem(name) != "" {
+	if config.TopicNameProblem(name) != "" {
 		resp.ErrorCode = kerr.InvalidTopicException.Code
 	} else if create && b.options.AutoCreate && name != clusterMetadata {
 		b.createTopic(autoCreateSpec(name), false) //nolint:errcheck // without the topic the next request gets the same error

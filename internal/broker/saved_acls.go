@@ -14,7 +14,7 @@ func aclsChange(created, deleted []acl.Binding) saved.Change {
 	return saved.Change{ACLs: &saved.ACLs{Created: toSavedACLs(created), Deleted: toSavedACLs(deleted)}}
 }
 
-// restoreACLs applies a change to a set. The store gets the set at the end, because each change of the store sorts all ACLs.
+// restoreACLs applies a change to a set. The store gets the set at the end.
 func (r *restorer) restoreACLs(change *saved.ACLs) {
 	for _, a := range change.Deleted {
 		delete(r.acls, fromSavedACL(a))

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/broker/config"
 	"github.com/fencepostmq/fencepost/internal/broker/group"
 	"github.com/fencepostmq/fencepost/internal/wire"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -76,7 +77,7 @@ func checkTopologyTopics(t *kmsg.StreamsGroupHeartbeatRequestTopology) *apiError
 		if isInternal(name) {
 			return errorf(group.ErrInvalidTopology, "Use of Kafka internal topics %s in a Kafka Streams topology is prohibited.", name)
 		}
-		if topicNameProblem(name) != "" {
+		if config.TopicNameProblem(name) != "" {
 			return errorf(group.ErrInvalidTopology, "Topic names %s are not valid topic names.", name)
 		}
 	}

@@ -16,3 +16,20 @@ func (p *Partition) Reassign(replicas []int32, alive Set) *Partition {
 	}
 	return next
 }
+
+// A Reassignment is a change of the replicas that waits for brokers that are down.
+type Reassignment struct{ From, To []int32 }
+
+// Adding returns the new replicas.
+func (r *Reassignment) Adding() []int32 { return (^setOf(r.From)).Filter(r.To) }
+
+// Removing returns the replicas that leave at the end.
+func (r *Reassignment) Removing() []int32 { return (^setOf(r.To)).Filter(r.From) }
+
+// Meanwhile returns the replicas that the partition has until the end.
+func (r *Reassignment) Meanwhile() []int32 { return slices.Concat(r.To, r.Removing()) }
+
+// CanComplete reports whether all new replicas run, and so have caught up.
+func (r *Reassignment) CanComplete(alive Set) bool {
+	return setOf(r.Adding())&^alive == 0 && len(alive.Filter(r.To)) > 0
+}

@@ -12,6 +12,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/broker/config"
 	"github.com/fencepostmq/fencepost/internal/cluster"
 	"github.com/fencepostmq/fencepost/internal/fault"
+	"github.com/fencepostmq/fencepost/internal/sweep/compare/naming"
 	"github.com/fencepostmq/fencepost/internal/text"
 	"github.com/fencepostmq/fencepost/internal/verdict/identity"
 	"github.com/goccy/go-yaml/ast"
@@ -271,6 +272,8 @@ func (d *decoder) topic(n ast.Node, names map[string]bool) (t Topic) {
 	}
 	if t.Name == "" {
 		d.errorAt(start(n), "a topic without a name")
+	} else if problem := config.TopicNameProblem(naming.InRun(t.Name, "run")); problem != "" {
+		d.errorAt(start(n), "an invalid topic name: "+text.Printable(problem))
 	} else if names[t.Name] {
 		d.errorAt(start(n), fmt.Sprintf("a second topic %q", t.Name))
 	}

@@ -2,7 +2,6 @@ package acl
 
 import (
 	"fmt"
-	"iter"
 	"net/netip"
 	"slices"
 	"strings"
@@ -36,7 +35,7 @@ func (a *Authorizer) Allows(c Client, op kmsg.ACLOperation, r Resource) bool {
 		return true
 	}
 	hasBindings, isAllowed := false, false
-	for b := range a.Store.table().covering(r) {
+	for b := range a.Store.covering(r) {
 		hasBindings = true
 		if !b.isFor(c) {
 			continue
@@ -71,19 +70,6 @@ func (a *Authorizer) AllowsOnSomeTopic(c Client, op kmsg.ACLOperation) bool {
 
 // unnamedTopic is not a valid name, so no binding is meant for it in particular.
 const unnamedTopic = "\x00"
-
-// covering returns the bindings whose patterns include a resource.
-func (t *table) covering(r Resource) iter.Seq[*Binding] {
-	return func(yield func(*Binding) bool) {
-		for _, list := range [][]Binding{t.literal[r], t.literal[Resource{r.Type, Wildcard}], t.prefixed} {
-			for i := range list {
-				if b := &list[i]; b.Type == r.Type && b.covers(r.Name) && !yield(b) {
-					return
-				}
-			}
-		}
-	}
-}
 
 func (b *Binding) isFor(c Client) bool {
 	return (b.Principal == c.Principal || b.Principal == anyUser) && matchesHost(b.Host, c.Address)
