@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/fencepostmq/fencepost/internal/text"
 	"github.com/twmb/avro"
 )
 
@@ -52,6 +53,9 @@ func (types avroTypes) fromPlain(n *avro.SchemaNode, namespace string, v any) (_
 }
 
 func (types avroTypes) objectFromPlain(n *avro.SchemaNode, namespace string, object map[string]any) (err error) {
+	if err := checkFields(n, object); err != nil {
+		return err
+	}
 	for i, f := range n.Fields {
 		if value, ok := object[f.Name]; ok {
 			if object[f.Name], err = types.fromPlain(&n.Fields[i].Type, namespaceOf(n), value); err != nil {
@@ -68,6 +72,27 @@ func (types avroTypes) objectFromPlain(n *avro.SchemaNode, namespace string, obj
 		}
 	}
 	return nil
+}
+
+// maxUnknownFields is the number of fields that an error names.
+const maxUnknownFields = 20
+
+// checkFields names all fields that a record lacks. The library stops at the first.
+func checkFields(n *avro.SchemaNode, object map[string]any) error {
+	if !isRecord(n) {
+		return nil
+	}
+	var unknown []string
+	for key := range object {
+		if !slices.ContainsFunc(n.Fields, func(f avro.SchemaField) bool { return f.Name == key || slices.Contains(f.Aliases, key) }) {
+			unknown = append(unknown, fmt.Sprintf("%.100q", key))
+		}
+	}
+	if len(unknown) < 2 {
+		return nil
+	}
+	slices.Sort(unknown)
+	return fmt.Errorf("record %q has no fields %s", n.Name, text.ListFew(unknown, maxUnknownFields))
 }
 
 func (types avroTypes) unionFromPlain(union *avro.SchemaNode, namespace string, v any) (any, error) {

@@ -70,6 +70,7 @@ func TestAvroFromPlainErrors(t *testing.T) {
 		{`["null", ` + avroPrice + `]`, `10000000000`, digits},
 		{avroEvents, `{"n": 1, "price": 0.001}`, "field price: a decimal"},
 		{avroEvents, `{"n": 1, "price": 1, "prize": 1}`, "prize"},
+		{avroEvents, `{"n": 1, "price": 1, "rebate": 1, "coupon": 1}`, `no fields "coupon", "rebate"`},
 		{`["null", {"type": "int", "logicalType": "date"}]`, `"31.12.2026"`, `invalid date: want a number, or text such as "2026-12-31"`},
 	} {
 		schema, in := `{"type": "record", "name": "R", "fields": [{"name": "f", "type": `+c.schema+`}]}`, `{"f": `+c.in+`}`
