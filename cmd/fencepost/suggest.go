@@ -18,6 +18,14 @@ var (
 	otherCommands = map[string]string{"logs": "events", "report": "verdict", "status": "verdict", "check": "explain", "validate": "explain", "consume": "records", "manual": "docs"}
 )
 
+// goneFlags says what takes the place of each flag of an earlier release. A similar name would have another meaning.
+var goneFlags = map[string]string{
+	"confine-sockets": "remove it, because confinement always covers unix sockets",
+	"progress":        "remove it",
+	"require-copy":    "remove it, or write --copy if the URL has a placeholder",
+	"sasl-lifetime":   "use --broker-config connections.max.reauth.ms=MILLISECONDS",
+}
+
 // wantedValues says what a flag takes, by the types of pflag whose errors are those of Go's parsers.
 var wantedValues = map[string]string{
 	"int": "a whole number", "int32": "a whole number", "int64": "a whole number", "uint64": "a whole number from 0 on",
@@ -50,6 +58,9 @@ func suggestFlag(cmd *cobra.Command, err error) error {
 	var unknown *pflag.NotExistError
 	if !errors.As(err, &unknown) {
 		return err
+	}
+	if instead, isGone := goneFlags[unknown.GetSpecifiedName()]; isGone {
+		return fmt.Errorf("--%s is gone: %s", unknown.GetSpecifiedName(), instead)
 	}
 	var names []string
 	cmd.Flags().VisitAll(func(f *pflag.Flag) {

@@ -13,6 +13,7 @@ func TestSubcommandSuggestion(t *testing.T) {
 		{"faults lsit", `unknown command "lsit" for "fencepost faults"; did you mean "list"?`},
 		{"faults x", `unknown command "x" for "fencepost faults"`},
 		{"sweep --time 3s -- true", "unknown flag: --time; did you mean --timeout?"},
+		{"sweep --progress -- true", "--progress is gone: remove it"},
 		{"sweep --repeat x -- true", `invalid --repeat "x": want a whole number`},
 		{"sweep --repeat 99999999999999999999 -- true", `invalid --repeat "99999999999999999999": the number is out of range`},
 		{"sweep --wait 30 -- true", `invalid --wait "30": want a number with its unit, such as 90s or 5m`},
