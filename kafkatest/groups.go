@@ -74,7 +74,9 @@ func (b *Broker) WaitAssigned(ctx context.Context, group string, members int) er
 // of aborted and open transactions do not count. If ctx ends first, the error names the partitions that are behind.
 func (b *Broker) WaitConsumed(ctx context.Context, group, topic string) error {
 	log := b.server.Journal.ReadBack(topic, true)
-	return b.server.Client.Wait(ctx, func(client *kgo.Client) admin.Condition { return admin.Consumed(client, group, log) })
+	return b.server.Client.Wait(ctx, func(client *kgo.Client) admin.Condition {
+		return admin.Consumed(client, group, log, b.server.Client.Lag)
+	})
 }
 
 // A Transaction is an open transaction.

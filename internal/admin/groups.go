@@ -11,6 +11,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/fencepostmq/fencepost/internal/wire"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -55,7 +56,7 @@ type GroupPartition struct {
 	Topic     string `json:"topic"`
 	Partition int32  `json:"partition"`
 	Committed int64  `json:"committed"` // -1 without a commit
-	Lag       int64  `json:"lag"`       // offsets after the committed one; without a commit, all that the log has
+	Lag       int64  `json:"lag"`       // the records that the group has still to commit
 	// Position is the offset that the member with this partition has last asked for, -1 if that is not known. Fetch requests
 	// name no group, so they are attributed by their client id.
 	Position int64 `json:"position"`
@@ -69,14 +70,17 @@ type Member struct {
 	Partitions map[string][]int32 `json:"partitions"`            // that are assigned to it, by topic
 }
 
+// A LagFunc returns the lag of a group in a partition whose log has the offsets from start to end. committed may be NoOffset.
+type LagFunc func(group string, tp wire.TopicPartition, committed, start, end int64) int64
+
 // Groups returns all groups, sorted by name.
-func Groups(ctx context.Context, client *kgo.Client) ([]Group, error) {
+func Groups(ctx context.Context, client *kgo.Client, lag LagFunc) ([]Group, error) {
 	admin := kadm.NewClient(client)
 	groups, err := describeGroups(ctx, client)
 	if err != nil || len(groups) == 0 {
 		return nil, err
 	}
-	return groups, addOffsets(ctx, admin, groups)
+	return groups, addOffsets(ctx, admin, groups, lag)
 }
 
 // describeGroups returns the groups with these names that exist, or all, without Group.Partitions. Each protocol has its own request.
@@ -176,8 +180,8 @@ func (g *Group) addMember(id, clientID string, instanceID *string, assigned kadm
 	g.Members = append(g.Members, m)
 }
 
-// addOffsets sets Group.Partitions, also for the further topics.
-func addOffsets(ctx context.Context, admin *kadm.Client, groups []Group, further ...string) error {
+// addOffsets sets Group.Partitions, also for the further topics. Without lag, each has a Lag of 0.
+func addOffsets(ctx context.Context, admin *kadm.Client, groups []Group, lag LagFunc, further ...string) error {
 	var names []string
 	for _, g := range groups {
 		names = append(names, g.Name)
@@ -212,7 +216,9 @@ func addOffsets(ctx context.Context, admin *kadm.Client, groups []Group, further
 				if o, ok := committed[g.Name].Fetched.Lookup(topic, l.partition); ok && o.At >= 0 {
 					p.Committed = o.At
 				}
-				p.Lag = max(0, l.end-max(l.start, p.Committed))
+				if lag != nil {
+					p.Lag = lag(g.Name, wire.TopicPartition{Topic: topic, Partition: l.partition}, p.Committed, l.start, l.end)
+				}
 				g.Partitions = append(g.Partitions, p)
 			}
 		}

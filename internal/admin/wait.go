@@ -67,7 +67,7 @@ func (e *waitError) Unwrap() error { return e.ended }
 // Assigned holds if a group is stable with at least so many members, and they have all partitions of the topics that they read.
 func Assigned(client *kgo.Client, name string, members int) Condition {
 	return func(ctx context.Context) error {
-		g, err := lookup(ctx, client, name)
+		g, err := lookup(ctx, client, name, nil)
 		if err != nil {
 			return err
 		}
@@ -92,11 +92,11 @@ func Assigned(client *kgo.Client, name string, members int) Condition {
 	}
 }
 
-// Consumed holds if no record of a topic comes after the committed offsets of a group. The lag cannot decide that, because
-// it also counts transaction markers and aborted records.
-func Consumed(client *kgo.Client, name string, log *readback.Topic) Condition {
+// Consumed holds if no record of a topic comes after the committed offsets of a group. The lag alone cannot decide that: it is 0
+// for a group that has begun at the end, and it counts the transaction markers that other clients of a real cluster have caused.
+func Consumed(client *kgo.Client, name string, log *readback.Topic, lag LagFunc) Condition {
 	return func(ctx context.Context) error {
-		g, err := lookup(ctx, client, name, log.Name)
+		g, err := lookup(ctx, client, name, lag, log.Name)
 		if err != nil {
 			return err
 		}
@@ -106,7 +106,11 @@ func Consumed(client *kgo.Client, name string, log *readback.Topic) Condition {
 		var behind []string
 		exists := false
 		for _, p := range g.Partitions {
-			if exists = exists || p.Topic == log.Name; p.Topic != log.Name || p.Lag == 0 {
+			if p.Topic != log.Name {
+				continue
+			}
+			exists = true
+			if p.Committed != NoOffset && p.Lag == 0 {
 				continue
 			}
 			rest := *log
@@ -156,7 +160,7 @@ func HasRecords(log *readback.Topic, n int) Condition {
 }
 
 // lookup returns a group. Its partitions include those of the topics.
-func lookup(ctx context.Context, client *kgo.Client, name string, topics ...string) (*Group, error) {
+func lookup(ctx context.Context, client *kgo.Client, name string, lag LagFunc, topics ...string) (*Group, error) {
 	admin := kadm.NewClient(client)
 	groups, err := describeGroups(ctx, client, name)
 	if err != nil {
@@ -165,7 +169,7 @@ func lookup(ctx context.Context, client *kgo.Client, name string, topics ...stri
 	if len(groups) == 0 {
 		return nil, unknownGroup(ctx, admin, name)
 	}
-	return &groups[0], addOffsets(ctx, admin, groups, topics...)
+	return &groups[0], addOffsets(ctx, admin, groups, lag, topics...)
 }
 
 func unknownGroup(ctx context.Context, admin *kadm.Client, name string) error {

@@ -119,7 +119,7 @@ func New(c *Config) (_ *Server, err error) {
 		}
 	}
 	s.Host.Attach(s.Backend, s.Wire, s.Journal)
-	s.Client = &client.Client{Backend: s.Backend, Positions: s.Positions, ReadBack: s.Journal.ReadBack}
+	s.Client = &client.Client{Backend: s.Backend, Positions: s.Positions, Lag: s.Journal.Lag, ReadBack: s.Journal.ReadBack}
 	s.SuitClients(c)
 	return s, nil
 }

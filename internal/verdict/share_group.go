@@ -19,7 +19,9 @@ func describeShares(shares []facts.Share, log facts.Log) map[facts.Topic]map[str
 		g.ReadAgain += l.Count(s.Again...)
 		g.Rejected += l.Count(s.Rejected...)
 		if s.Start >= 0 && l != nil {
-			g.Lag += l.Count(s.Finished.Gaps(facts.Span{From: s.Start, To: max(s.End, l.End)})...)
+			seen := *l
+			seen.End = max(s.End, l.End)
+			g.Lag += seen.Lag(s.Start, s.Finished)
 		}
 	}
 	return all

@@ -27,6 +27,10 @@ func TestPageAgreesWithVerdict(t *testing.T) {
 		{"equal batches on purpose", testEqualBatches},
 		{"retry across a restart", testRetryAcrossRestart},
 		{"lag in a transactional topic", testTransactionalLag},
+		{"lag of records that are gone", testLagOfGoneRecords},
+		{"a pipelined request that is never handled", testNeverHandled},
+		{"a search while a transaction ends", testSearchFollows},
+		{"a new verdict while a group reads", testNewVerdict},
 		{"older batches", testOlderBatches},
 	} {
 		t.Run(c.name, func(t *testing.T) { c.test(&page{Browser: browser, t: t}) })
@@ -144,7 +148,7 @@ func testTransactionalLag(p *page) {
 	p.check(client.EndTransaction(p.t.Context(), kgo.TryCommit))
 	p.check(p.consume("billing-1", 2).CommitRecords(p.t.Context(), &kgo.Record{Topic: "orders", Offset: 1, LeaderEpoch: -1}))
 	p.click(`[data-details="offsets billing"] summary`)
-	p.shows(`[aria-label="Offsets of billing"] tbody td:is(:nth-child(2), :last-child)`, "2", "1") // the marker follows
+	p.shows(`[aria-label="Offsets of billing"] tbody td:is(:nth-child(2), :last-child)`, "2", "0") // only the marker follows
 	p.shows("#groups > li > p", "billing Stable total lag 0")
 }
 

@@ -371,7 +371,7 @@ func testReadAndWrite(t *testing.T, b *browser) {
 
 func testBrokersAndGroups(t *testing.T, b *browser) {
 	b.visit(t)
-	b.await(`document.getElementById("groups").innerText.replace(/\s+/g, " ").includes("billing Stable 2 offsets behind Rebalance")`)
+	b.await(`document.getElementById("groups").innerText.replace(/\s+/g, " ").includes("billing Stable total lag 2 Rebalance")`)
 	b.choosePartition(0)
 	press := func(label string) {
 		t.Helper()

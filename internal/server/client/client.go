@@ -18,6 +18,7 @@ import (
 type Client struct {
 	Backend   backend.Backend
 	Positions *admin.Positions
+	Lag       admin.LagFunc
 	ReadBack  func(topic string, committed bool) *readback.Topic
 
 	partitioner atomic.Uint32 // see SetPartitioner

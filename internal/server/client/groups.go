@@ -11,7 +11,7 @@ import (
 // Groups returns all groups with the positions of their members.
 func (c *Client) Groups(ctx context.Context) (all []admin.Group, err error) {
 	err = c.With(ctx, func(ctx context.Context, client *kgo.Client) error {
-		all, err = admin.Groups(ctx, client)
+		all, err = admin.Groups(ctx, client, c.Lag)
 		return err
 	})
 	c.Positions.AddTo(all)

@@ -242,9 +242,7 @@ func (r *reader) addTo(g *Group, partition int32) {
 	g.ReadAgain += r.log.Count(r.twice...)
 	g.Why, g.provoked = max(g.Why, r.why), g.provoked || r.provoked
 	done := max(r.start, r.committed)
-	if r.log != nil {
-		g.Lag += r.log.Count(facts.Span{From: done, To: r.log.End})
-	}
+	g.Lag += r.log.Lag(done, nil)
 	explained := slices.Clone(r.ever)
 	for _, jump := range r.jumps {
 		for _, s := range explained.Gaps(facts.Span{From: max(jump.From, r.start), To: min(jump.To, done)}) {

@@ -16,6 +16,7 @@ type Log struct {
 
 // A PartitionLog lists the offsets of a partition that readers do not see. All others before End are visible records.
 type PartitionLog struct {
+	Start   int64 // earlier records have expired, or were deleted
 	End     int64
 	Deleted bool // with its topic, so open transactions get no marker
 	Markers []Marker
@@ -66,6 +67,15 @@ func (l *PartitionLog) Count(spans ...Span) (n int) {
 		}
 	}
 	return max(n, 0)
+}
+
+// Lag returns the number of records that a group has still to commit. It has committed those before next, or has begun there.
+// A share group has also finished some later ones. l may be nil.
+func (l *PartitionLog) Lag(next int64, finished Spans) int {
+	if l == nil {
+		return 0
+	}
+	return l.Count(finished.Gaps(Span{From: max(next, l.Start), To: l.End})...)
 }
 
 // MarkersBefore returns the number of markers before an offset.

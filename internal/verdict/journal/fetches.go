@@ -42,6 +42,7 @@ type reader struct {
 	group     string
 	committed int64 // -1 for none
 	next      int64 // after what it was sent last, -1 for nothing
+	first     int64 // the lowest offset at which it has fetched, if next is set
 	starting  int   // OffsetFetch requests that no Fetch has followed yet
 }
 
@@ -232,6 +233,9 @@ func (j *Journal) addFetchedLocked(r *request, f *fetched, uncommitted bool, fir
 		return
 	}
 	if e.Kind == facts.Sent {
+		if f.reader.next < 0 || f.From < f.reader.first {
+			f.reader.first = f.From
+		}
 		h := &j.state.history
 		h.disturbed, f.reader.next, l.read = h.disturbed || f.From < f.reader.next, f.To, true
 	}

@@ -115,7 +115,7 @@ func (j *Journal) committed(r *request, commit *kmsg.OffsetCommitRequest, reply 
 	}
 }
 
-// readEnds gets the end of each partition that a group reads, because records that no client wrote count for its lag, too.
+// readEnds gets the bounds of each partition that a group reads, because its lag has records that no client wrote, and none that have expired.
 func (j *Journal) readEnds(ctx context.Context) {
 	var all []*ledger
 	j.withLock(func() {
@@ -128,8 +128,8 @@ func (j *Journal) readEnds(ctx context.Context) {
 		}
 	})
 	for _, l := range all {
-		if _, end, err := j.ReadBack(l.Topic.Name, false).Bounds(ctx, l.Number); err == nil {
-			j.withLock(func() { l.End = max(l.End, end) })
+		if start, end, err := j.ReadBack(l.Topic.Name, false).Bounds(ctx, l.Number); err == nil {
+			j.withLock(func() { l.Start, l.End = start, max(l.End, end) })
 		}
 	}
 }

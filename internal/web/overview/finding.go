@@ -3,6 +3,7 @@ package overview
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/fencepostmq/fencepost/internal/verdict/journal"
@@ -24,9 +25,13 @@ func (s *batches) pictureOfFinding(t *verdict.Topic, finding *verdict.Finding) *
 		at := slices.IndexFunc(s.inTopic[t], func(e *journal.Event) bool { return isEventOf(e, &c) && !slices.Contains(attempts, e) })
 		if at >= 0 {
 			attempts = append(attempts, s.inTopic[t][at])
-		} else {
-			attempts = append(attempts, recall(t.Name, &c, attempts))
+			continue
 		}
+		e := recall(t.Name, &c, attempts)
+		if e.Result.Outcome == notVisible && s.hasEventsSince(t, c.Time) {
+			e.Result.Outcome = journal.NotReceived // for example, it was pipelined behind a request whose connection was closed
+		}
+		attempts = append(attempts, e)
 	}
 	f := fateOfFinding(t, finding, attempts)
 	p := s.picture(attempts, f)
@@ -41,6 +46,11 @@ func (s *batches) pictureOfFinding(t *verdict.Topic, finding *verdict.Finding) *
 		p.Caption = fmt.Sprintf("This is the batch of the first of these %d records.", finding.Records)
 	}
 	return p
+}
+
+// hasEventsSince reports whether no event of a topic has been forgotten since a time. A request without an event was then never handled.
+func (s *batches) hasEventsSince(t *verdict.Topic, since time.Time) bool {
+	return slices.ContainsFunc(s.inTopic[t], func(e *journal.Event) bool { return e.Time.Before(since) })
 }
 
 // fateOfFinding has only the marks of the finding's kind, because the batches may have other records, too.

@@ -86,9 +86,10 @@ func New(in *journal.Inspection, result verdict.Result, failures []string, q Que
 		o.Topics = append(o.Topics, newTopic(&r.Topics[i], result, all, q.Findings))
 	}
 	slices.SortStableFunc(o.Topics, func(a, b Topic) int { return cmp.Compare(a.rank(), b.rank()) })
-	o.Headline, o.Meaning = headlineOf(r, o.Topics), meaningOf(r, o.Topics)
-	if first := slices.IndexFunc(o.Topics, func(t Topic) bool { return t.Passed }); first >= 0 {
-		n := len(o.Topics) - first
+	written := slices.DeleteFunc(slices.Clone(o.Topics), func(t Topic) bool { return t.isIdle() })
+	o.Headline, o.Meaning = headlineOf(r, written), meaningOf(r, written)
+	if first := slices.IndexFunc(written, func(t Topic) bool { return t.Passed }); first >= 0 {
+		n := len(written) - first
 		o.Passed = text.Plural(n, "topic") + " " + conjugate(o.Topics[first].claim, n)
 	}
 	switch {
@@ -107,6 +108,9 @@ func newTopic(v *verdict.Topic, result verdict.Result, all *batches, findings in
 		Counts: verdict.CountsText(&v.Counts), Problems: strings.Join(problemsOf(*v), ", "), Pictures: []*Picture{},
 		Passed: v.State == verdict.ExactlyOnce && len(v.Doubts) == 0 && verdict.HeadlineOf(v, verdict.ResultPassed).IsKept,
 	}
+	if t.isIdle() {
+		t.Look, t.Headline, t.Counts = plain, "has no new records", ""
+	}
 	t.Sign = signs[t.Look]
 	t.Verdict.Findings = v.Findings[:min(len(v.Findings), findings)]
 	for i := range t.Verdict.Findings {
@@ -115,8 +119,14 @@ func newTopic(v *verdict.Topic, result verdict.Result, all *batches, findings in
 	return t
 }
 
-// rank sorts the worst topics first, and those that have passed last.
+// isIdle reports whether a topic has passed without any batch, as when it was only read. That is no success of a producer.
+func (t *Topic) isIdle() bool { return t.Passed && t.Verdict.Counts.Batches == 0 }
+
+// rank sorts the worst topics first, then those that have passed, and the idle ones last.
 func (t *Topic) rank() int {
+	if t.isIdle() {
+		return len(looks) + 1
+	}
 	if t.Passed {
 		return len(looks)
 	}
@@ -190,8 +200,11 @@ func conjugate(claim string, topics int) string {
 
 // meaningOf explains the headline.
 func meaningOf(r *verdict.Report, topics []Topic) string {
-	if len(topics) == 0 {
+	if len(r.Topics) == 0 {
 		return ""
+	}
+	if len(topics) == 0 {
+		return "No client has sent a batch. Records from this page or the HTTP API do not count."
 	}
 	worst, problems := &topics[0], strings.Join(problemsOf(r.Topics...), ". ")+"."
 	hasProblems := problems != "."

@@ -74,7 +74,7 @@ startRecords();
 startGroups();
 startBrokers();
 onChange("reset", async () => {
-  if (!confirm("Delete all events and counters? Topics, records and fault rules stay.")) return;
+  if (!confirm("Begin a new verdict? That deletes all events and counters. Topics, records and fault rules stay.")) return;
   await request("POST", "/reset").catch((e) => setFailure(e.error)); // the stream reports the reset, to all tabs
 });
 startConnection({ connected, cleared: clear, event });

@@ -5,7 +5,7 @@ import { $, button, details, el, number, onRedraw, patch, plural, request, table
 /** @typedef {{id: string, client_id: string, instance_id?: string, partitions: Record<string, number[]> | null}} Member */
 /** @typedef {{topic: string, partition: number, committed: number, lag: number, position: number}} Partition */
 /** @typedef {{group: string, state: string, type?: string, partitions: Partition[] | null, members?: Member[]}} Group */
-/** @typedef {{group: string, topic: string, consumed: number, read_again: number, why?: string, skipped: number, lag: number, share?: boolean, rejected?: number}} Reading of the verdict */
+/** @typedef {{group: string, topic: string, consumed: number, read_again: number, why?: string, skipped: number, share?: boolean, rejected?: number}} Reading of the verdict */
 /** @typedef {{isStopped: boolean, leaderless: number}} Availability whether all brokers are down, and how many partitions have no leader */
 
 const OPEN_GROUPS = 2; // with more groups, their members are closed at first
@@ -43,17 +43,10 @@ const partition = (p) => ({ key: partitionOf(p), cells: [
   p.committed < 0 ? el("small", {}, "none") : `${p.committed}`, p.position < 0 ? el("small", {}, "unknown") : `${p.position}`, number(p.lag),
 ] });
 
-/**
- * lag shows the verdict's lag, which counts records. Of a topic that the verdict has not seen the group read, only the offsets are known.
- * @param {Reading[]} read
- * @param {Partition[]} partitions
- */
-function lag(read, partitions) {
-  const total = (/** @type {{lag: number}[]} */ all) => all.reduce((sum, one) => sum + one.lag, 0);
-  const tag = (/** @type {number} */ n, /** @type {string} */ text) => [" ", el("span", { class: `tag ${n === 0 ? "good" : "retry"}` }, text)];
-  const behind = total(partitions.filter((p) => !read.some((r) => r.topic === p.topic)));
-  if (read.length === 0) return partitions.length > 0 && tag(behind, `${plural(behind, "offset")} behind`);
-  return [tag(total(read), `total lag ${number(total(read))}`), behind > 0 && tag(behind, `${plural(behind, "offset")} behind in other topics`)];
+/** @param {Partition[]} partitions */
+function lag(partitions) {
+  const total = partitions.reduce((sum, p) => sum + p.lag, 0);
+  return partitions.length > 0 && [" ", el("span", { class: `tag ${total === 0 ? "good" : "retry"}` }, `total lag ${number(total)}`)];
 }
 
 /** @param {Group} g */
@@ -61,16 +54,16 @@ function item(g) {
   const [members, partitions] = [g.members ?? [], g.partitions ?? []];
   const read = readings.filter((r) => r.group === g.group);
   return el("li", { "data-key": g.group },
-    el("p", {}, el("b", {}, g.group), " ", el("small", {}, g.state, g.type && `, a ${g.type} group`), lag(read, partitions)),
+    el("p", {}, el("b", {}, g.group), " ", el("small", {}, g.state, g.type && `, a ${g.type} group`), lag(partitions)),
     g.state === "Stable" && !availability.isStopped && button("Rebalance", "broker", { path: `/rebalance?${new URLSearchParams({ group: g.group })}` }, { "aria-label": `Rebalance ${g.group}` }),
     el("div", { class: "group" },
       read.map(reading),
       members.length === 0 ? el("p", { class: "hint" }, "No members.") : details(`members ${g.group}`, { atFirst: groups.length <= OPEN_GROUPS }, plural(members.length, "member"),
         () => table(`Members of ${g.group}`, ["Member", "Partitions"], members.map(member))),
       partitions.length > 0 && details(`offsets ${g.group}`, {}, `Offsets of ${plural(partitions.length, "partition")}`, () => [
-        table(`Offsets of ${g.group}`, ["Partition", "Committed", "Position", "Offsets behind"], partitions.slice(0, MAX_PARTITIONS).map(partition)),
+        table(`Offsets of ${g.group}`, ["Partition", "Committed", "Position", "Lag"], partitions.slice(0, MAX_PARTITIONS).map(partition)),
         partitions.length > MAX_PARTITIONS && el("p", { class: "hint" }, `and ${number(partitions.length - MAX_PARTITIONS)} more`),
-        el("p", { class: "hint" }, "The position is that of the last Fetch. Transaction markers and aborted records have offsets, but do not count for the lag."),
+        el("p", { class: "hint" }, "The position is that of the last Fetch. The lag counts the records that the group has still to commit, without transaction markers and aborted records."),
       ])));
 }
 

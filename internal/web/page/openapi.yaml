@@ -931,7 +931,7 @@ components:
               topic: {type: string}
               partition: {type: integer}
               committed: {type: integer, description: "The offset of the next record that the group reads, -1 without a commit."}
-              lag: {type: integer, description: "The number of offsets from there to the end, or from the start without a commit."}
+              lag: {type: integer, description: "The records that the group has still to commit. Without a commit it counts from its first Fetch, or else from the start."}
               position: {type: integer, description: "The offset that the client id of the partition's member has last asked for, -1 if that is not known."}
         members:
           type: array

@@ -108,8 +108,8 @@ function show(v) {
   return read();
 }
 
-// refreshRecords loads the records again, unless that means a search.
-export const refreshRecords = () => (view.limit ? undefined : read());
+// refreshRecords loads the records again, also those of a search.
+export const refreshRecords = read;
 
 // search shows what the form asks for.
 function search() {

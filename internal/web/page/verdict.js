@@ -52,7 +52,7 @@ function topicItem(topic, i, topics) {
       [el("b", {}, el("span", { "aria-hidden": "true" }, `${topic.sign} `), name), " ", el("span", { class: "fact" }, topic.headline),
         topic.problems && el("span", { class: "fact" }, `: ${topic.problems}`)],
       () => [
-        el("p", { class: "hint counts" }, topic.counts),
+        topic.counts && el("p", { class: "hint counts" }, topic.counts),
         t.findings.length > 0 && findings(topic, i === 0),
         t.doubts.map(doubt),
         (t.notes || []).map((n) => el("p", { class: "hint" }, n)),
@@ -72,7 +72,7 @@ function draw() {
   patch($("open-topics"), items.slice(0, open));
   patch($("passed-topics"), items.slice(open));
   patch($("limits"), overview.notes.map((line) => el("p", { class: "hint" }, line)), overview.limits.map((l) => el("p", { class: "near" }, l)));
-  $("passed").hidden = open === 0 || open === topics.length;
+  $("passed").hidden = open === 0 || overview.passed === "";
   $("passed").textContent = overview.passed;
   $("final").hidden = !topics.some((t) => t.verdict.pending > 0);
   $("is-final").hidden = finalAt === 0;
