@@ -50,6 +50,39 @@ const readPage = `
 		marks: all("mark", run).map(m => m.innerText), notRun: all(".not-run .bad").length, height: Math.ceil(box(document.body).height),
 	};`
 
+// TestUndecidedPageInBrowser has a stall with an unknown cause, and commands that are wider than the window.
+func TestUndecidedPageInBrowser(t *testing.T) {
+	r := passing()
+	c := breakCell(r, "produce/before/fatal/first", judge.Problem{Outcome: cell.Stalled, Text: "the program ran on and did nothing"})
+	c.Breaks, c.IsOpen, r.Findings[0].Breaks, r.Findings[0].IsOpen, r.Broken = false, true, false, true, 0
+	c.Problems[0].Breaks, c.Problems[0].IsOpen = false, true
+	flags := " fatal=stalled --input orders=orders.jsonl --expect at-least-once --only produce/before/fatal -- ./billing"
+	r.Question = &result.Question{Allow: "fencepost sweep --allow" + flags, Forbid: "fencepost sweep --forbid" + flags}
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		Write(w, r, HTML, Style{}) //nolint:errcheck // the page would lack its end
+	}))
+	defer server.Close()
+	b := webdriver.Open(t)
+	b.Call("POST", "/goog/cdp/execute", map[string]any{"cmd": "Emulation.setDeviceMetricsOverride",
+		"params": map[string]any{"width": 360, "height": 800, "deviceScaleFactor": 1, "mobile": false}}, nil)
+	b.Call("POST", "/url", map[string]any{"url": server.URL}, nil)
+	var got struct {
+		Text     string
+		Lines    []int // of each command
+		Overflow bool
+	}
+	b.Call("POST", "/execute/sync", map[string]any{"args": []any{}, "script": `
+		const lines = (e) => { const range = new Range(); range.selectNodeContents(e); return range.getClientRects().length; };
+		const commands = [...document.querySelectorAll("dd *")].filter((e) => e.children.length === 0 && e.innerText.startsWith("fencepost sweep"));
+		return { text: document.body.innerText, lines: commands.map(lines), overflow: document.documentElement.scrollWidth > innerWidth };`}, &got)
+	if !slices.Equal(got.Lines, []int{1, 1}) || got.Overflow {
+		t.Errorf("the commands have %v lines, and the page is too wide: %v", got.Lines, got.Overflow)
+	}
+	if strings.Contains(got.Text, "FILE.html") || !strings.Contains(got.Text, "no bug if something restarts the program") {
+		t.Errorf("the page says:\n%s", got.Text)
+	}
+}
+
 func TestPageInBrowser(t *testing.T) {
 	b := webdriver.Open(t)
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {

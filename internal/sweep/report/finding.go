@@ -104,18 +104,25 @@ func details(r *result.Result, f *result.Finding) []string {
 	return nonEmpty(lines...)
 }
 
-// advice returns what to do about a finding. Without a known cause, that is where to look.
+// advice is adviceInHTML for a report that has less to show.
 func advice(f *result.Finding) string {
-	const more = "; --report FILE.html shows the requests around the fault, and more of the program's log"
+	if f.Advice != "" || f.Outcome == cell.CouldNotRun {
+		return adviceInHTML(f)
+	}
+	return adviceInHTML(f) + "; --report FILE.html shows the requests around the fault, and more of the program's log"
+}
+
+// adviceInHTML returns what to do about a finding. Without a known cause, that is where to look.
+func adviceInHTML(f *result.Finding) string {
 	switch {
 	case f.Advice != "":
 		return f.Advice
 	case f.Outcome == cell.CouldNotRun:
 		return "correct what the error names, and run the sweep again"
 	case f.Story != nil:
-		return "the cause is unknown. Look at the code of the first step that differs from the run without faults" + more
+		return "the cause is unknown. Look at the code of the first step that differs from the run without faults"
 	}
-	return "the cause is unknown. Look at what the program does after this fault" + more
+	return "the cause is unknown. Look at what the program does after this fault"
 }
 
 func (w *textWriter) finding(r *result.Result, i int) {

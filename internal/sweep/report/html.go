@@ -25,9 +25,9 @@ var (
 var page = sync.OnceValue(func() *template.Template {
 	return template.Must(template.New("").Funcs(template.FuncMap{
 		"result": resultLine, "limits": limits, "background": background, "title": title, "lastLine": lastLine, "cellReport": cellReport,
-		"heading": heading, "bugs": bugs, "advice": advice, "remark": func(c result.CellResult) string { return remark(&c) },
+		"heading": heading, "bugs": bugs, "advice": adviceInHTML, "remark": func(c result.CellResult) string { return remark(&c) },
 		"details": details, "grids": grids, "showsVerdict": showsVerdict, "withoutAdvice": withoutAdvice, "causeUnknown": causeUnknown, "printable": text.PrintableLines,
-		"drawsGrid": drawsGrid, "plural": text.Plural[int],
+		"drawsGrid": drawsGrid, "isCommand": isCommand, "plural": text.Plural[int],
 		"draw": func(events []trace.Event, wide bool) drawing {
 			if wide {
 				return draw(events, drawnWideWindow)

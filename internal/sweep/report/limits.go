@@ -24,6 +24,8 @@ const testWithLabel = "test with"
 // commandLabels are those of the rows that never wrap, because the user pastes them.
 var commandLabels = []string{testWithLabel, forbidLabel, allowLabel}
 
+func isCommand(label string) bool { return slices.Contains(commandLabels, label) }
+
 // limits returns those rows, the most important last.
 func limits(r *result.Result) []row {
 	var all rows

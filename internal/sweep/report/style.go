@@ -44,7 +44,7 @@ func (w *textWriter) table(rows []row) {
 	}
 	for _, row := range rows {
 		head := "  " + w.paint(row.color, fmt.Sprintf("%-*s", width, row.Label)) + "  "
-		if slices.Contains(commandLabels, row.Label) {
+		if isCommand(row.Label) {
 			w.line(head + row.Items[0])
 			continue
 		}

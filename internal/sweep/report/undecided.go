@@ -3,6 +3,7 @@ package report
 import (
 	"slices"
 
+	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
@@ -28,6 +29,14 @@ const (
 	allowLabel  = "if right"
 )
 
+// whenNoBug says when the user may allow a stall, or returns "". The text of any other doubt has its reason.
+func whenNoBug(f *result.Finding) string {
+	if f.Outcome != cell.Stalled {
+		return ""
+	}
+	return ". That is no bug if something restarts the program in production"
+}
+
 // question returns the rows with all that is open, and with the commands that decide it.
 func question(r *result.Result) (all rows) {
 	if r.State() != result.Undecided {
@@ -36,7 +45,7 @@ func question(r *result.Result) (all rows) {
 	var items []string
 	for i := range r.Findings {
 		if f := &r.Findings[i]; f.IsOpen && !f.IsBug() {
-			items = append(items, harm(r, &f.Problem)+inSink(f.Sink)+" "+whenAll(r, f)+after("; ", f.Advice))
+			items = append(items, harm(r, &f.Problem)+inSink(f.Sink)+" "+whenAll(r, f)+after("; ", f.Advice)+whenNoBug(f))
 		}
 	}
 	for _, n := range r.Notes {
