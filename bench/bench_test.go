@@ -35,7 +35,7 @@ func TestGrowth(t *testing.T) {
 	if err := run(t.Context(), []string{"-short", "-growth"}, &out); err != nil {
 		t.Fatal(err)
 	}
-	for _, row := range []string{"delete 20 topics", "a start after 20", "add 2 rules", "compact one record, beside 2 MB"} {
+	for _, row := range []string{"delete 20 topics", "a start after 20", "add 2 rules", "create 20 ACLs", "compact one record, beside 2 MB"} {
 		if !strings.Contains(out.String(), "\n| "+row) {
 			t.Errorf("no row begins with %q in:\n%s", row, &out)
 		}

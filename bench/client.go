@@ -24,6 +24,7 @@ const (
 	topic          = "bench"
 	produceVersion = 9
 	fetchVersion   = 11
+	commitVersion  = 7
 	fetchSize      = 1 << 20 // a consumer's default max.partition.fetch.bytes
 )
 
@@ -129,6 +130,9 @@ func (c *client) fetch(w workload) error {
 	request.Version, request.MinBytes, request.MaxBytes, request.SessionEpoch = fetchVersion, 1, 50<<20, -1
 	p := kmsg.NewFetchRequestTopicPartition()
 	p.Partition, p.PartitionMaxBytes = c.partition, fetchSize
+	if w.single {
+		p.PartitionMaxBytes = int32(batchSize)
+	}
 	request.Topics = []kmsg.FetchRequestTopic{{Topic: topic, Partitions: []kmsg.FetchRequestTopicPartition{p}}}
 	for c.wanted += int64(w.requests * w.records); c.fetched < c.wanted; {
 		request.Topics[0].Partitions[0].FetchOffset = c.fetched
@@ -150,6 +154,23 @@ func (c *client) fetch(w workload) error {
 		c.fetched += int64(len(got.RecordBatches) / batchSize * w.records)
 	}
 	return nil
+}
+
+// commitStart commits offset 0 for a group. Fencepost then takes each Fetch of the client for one of that group.
+func (c *client) commitStart() error {
+	request := kmsg.NewPtrOffsetCommitRequest()
+	request.Version, request.Group = commitVersion, "bench"
+	p := kmsg.NewOffsetCommitRequestTopicPartition()
+	p.Partition = c.partition
+	request.Topics = []kmsg.OffsetCommitRequestTopic{{Topic: topic, Partitions: []kmsg.OffsetCommitRequestTopicPartition{p}}}
+	if _, err := c.Write(kmsg.NewRequestFormatter().AppendRequest(nil, request, 0)); err != nil {
+		return err
+	}
+	resp := request.ResponseKind().(*kmsg.OffsetCommitResponse)
+	if err := c.read(resp); err != nil {
+		return err
+	}
+	return kerr.ErrorForCode(resp.Topics[0].Partitions[0].ErrorCode)
 }
 
 func (c *client) read(resp kmsg.Response) error {

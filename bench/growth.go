@@ -20,6 +20,7 @@ type job struct {
 	// measure does the job with a new broker, and returns the CPU time for each row.
 	measure func(ctx context.Context, b *jobBroker, size int) ([]time.Duration, error)
 	rows    []growthRow
+	flags   []string // of the broker
 }
 
 type growthRow struct {
@@ -31,9 +32,10 @@ type growthRow struct {
 var linear, constant = atMost(1.5 * growth), atMost(2)
 
 var jobs = []job{
-	{1000, deleteTopics, []growthRow{{"delete %d topics, with as many groups", linear}, {"a start after %d such deletions", linear}}},
-	{100, addRules, []growthRow{{"add %d rules over HTTP", linear}}},
-	{100, compactBeside, []growthRow{{"compact one record, beside %d MB in another topic", constant}}},
+	{1000, deleteTopics, []growthRow{{"delete %d topics, with as many groups", linear}, {"a start after %d such deletions", linear}}, nil},
+	{100, addRules, []growthRow{{"add %d rules over HTTP", linear}}, nil},
+	{1000, createACLs, []growthRow{{"create %d ACLs, one by one", linear}}, withACLs},
+	{100, compactBeside, []growthRow{{"compact one record, beside %d MB in another topic", constant}}, nil},
 }
 
 // printGrowth prints the table of -growth. The sizes are divided by share.
@@ -67,7 +69,7 @@ func (j job) addRound(ctx context.Context, fencepost []string, size int, rows []
 		return err
 	}
 	defer os.RemoveAll(dir)
-	b, err := startJobBroker(ctx, with(fencepost, "--data", filepath.Join(dir, "data")))
+	b, err := startJobBroker(ctx, with(with(fencepost, j.flags...), "--data", filepath.Join(dir, "data")))
 	if err != nil {
 		return err
 	}

@@ -58,6 +58,23 @@ func addRules(ctx context.Context, b *jobBroker, rules int) ([]time.Duration, er
 	return []time.Duration{cpu}, err
 }
 
+var withACLs = []string{
+	"--broker-config", "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer", "--broker-config", "super.users=User:ANONYMOUS",
+}
+
+func createACLs(ctx context.Context, b *jobBroker, count int) ([]time.Duration, error) {
+	admin := kadm.NewClient(b.client)
+	cpu, err := b.cpuOf(count, func(i int) error {
+		acl := kadm.NewACLs().Allow("User:app").Topics(fmt.Sprint("t", i)).Operations(kadm.OpWrite).ResourcePatternType(kadm.ACLPatternLiteral)
+		results, err := admin.CreateACLs(ctx, acl)
+		if err != nil {
+			return err
+		}
+		return results[0].Err
+	})
+	return []time.Duration{cpu}, err
+}
+
 // compactBeside measures the request of fencepost compact, for a topic with one replaced record.
 func compactBeside(ctx context.Context, b *jobBroker, megabytes int) ([]time.Duration, error) {
 	if err := createTopic(ctx, b.address, 0); err != nil {

@@ -150,8 +150,8 @@ func (o options) printWorkload(ctx context.Context, out io.Writer, w workload, s
 		}
 	}
 	for _, m := range w.metrics {
-		if o.against != "" {
-			m.goal = goal{} // the goals are about the baseline
+		if o.against != "" && !w.single {
+			m.goal = goal{} // the other goals are about the baseline
 		}
 		m.print(out, w, ours, baseline)
 	}
@@ -186,7 +186,25 @@ func chooseTables(ctx context.Context, fencepost []string, against string, gatew
 		return []table{{[2]string{"Fencepost", "baseline"}, [2]starter{viaGateway(fencepost), viaRelay(fencepost)}, gatewayWorkloads}}, nil
 	}
 	other, name, err := peer(ctx, against, fencepost)
-	return []table{{[2]string{"Fencepost", name}, [2]starter{direct(fencepost), other}, workloads}}, err
+	all := []table{{[2]string{"Fencepost", name}, [2]starter{direct(fencepost), other}, workloads}}
+	if against == "" {
+		return all, err // the baseline has no groups
+	}
+	inGroup := withGroup(direct(fencepost))
+	return append(all,
+		table{[2]string{"Fencepost", name}, [2]starter{inGroup, withGroup(other)}, groupWorkloads(goal{})},
+		table{[2]string{"with the group", "without"}, [2]starter{inGroup, direct(fencepost)}, groupWorkloads(atLeast(0.9))},
+	), err
+}
+
+func withGroup(start starter) starter {
+	return func(ctx context.Context, w workload) (*server, error) {
+		s, err := start(ctx, w)
+		if err == nil {
+			s.hasGroup = true
+		}
+		return s, err
+	}
 }
 
 // measureRound measures Fencepost and the other server. In every second round the other one starts first, and has the first turn.

@@ -88,6 +88,12 @@ func (c *contender) start(ctx context.Context, w workload, start starter) (err e
 		if c.clients[i], err = dial(ctx, c.address, i); err != nil {
 			return err
 		}
+		if !c.hasGroup {
+			continue
+		}
+		if err := c.clients[i].commitStart(); err != nil {
+			return err
+		}
 	}
 	return nil
 }

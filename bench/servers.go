@@ -17,6 +17,8 @@ import (
 
 // A server is a process that clients connect to.
 type server struct {
+	hasGroup bool // its clients read for a consumer group
+
 	address string
 	pid     int
 	command []string

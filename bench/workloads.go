@@ -15,6 +15,7 @@ type workload struct {
 	retain   int           // retention.bytes, 0 to keep everything
 	delay    time.Duration // of each request to Fencepost; with a gateway, from the gateway to Fencepost
 	fetch    bool
+	single   bool // each Fetch gets one batch
 	restart  bool // kill the server at the end, and start it again
 	metrics  []metric
 }
@@ -39,6 +40,14 @@ var workloads = []workload{
 		{"median latency, µs", sample.latencyMicros, atMost(1.15)},
 		{"CPU µs per request", sample.cpuPerBatch, goal{}},
 	}},
+}
+
+// groupWorkloads have the smallest responses, because the verdict's work for a group is the same for each Fetch.
+func groupWorkloads(rate goal) []workload {
+	return []workload{{name: "1 record of 100 B per Fetch of a group", records: 1, size: 100, inFlight: 5, requests: 10_000, fetch: true, single: true, metrics: []metric{
+		{"fetch, MB/s", sample.fetchRate, rate},
+		{"fetch, CPU µs per batch", sample.fetchCPUPerBatch, goal{}},
+	}}}
 }
 
 // dataWorkloads compare the throughput of --data with that of another server.
