@@ -273,7 +273,7 @@ func (d *decoder) topic(n ast.Node, names map[string]bool) (t Topic) {
 	if t.Name == "" {
 		d.errorAt(start(n), "a topic without a name")
 	} else if problem := config.TopicNameProblem(naming.InRun(t.Name, "run")); problem != "" {
-		d.errorAt(start(n), "an invalid topic name: "+text.Printable(problem))
+		d.errorAt(start(n), fmt.Sprintf("topic %q: Topic name is invalid: %s", t.Name, text.Printable(problem))) // as the broker says it
 	} else if names[t.Name] {
 		d.errorAt(start(n), fmt.Sprintf("a second topic %q", t.Name))
 	}

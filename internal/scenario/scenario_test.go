@@ -123,7 +123,7 @@ func TestParseErrors(t *testing.T) {
 		{"topics: orders", `1:9: unexpected "orders": want a list, with "- " before each value`},
 		{"topics:\n  - orders:0", `2:5: unexpected "orders:0": want NAME or NAME:PARTITIONS, with 1 to 10000 partitions`},
 		{"topics:\n  - a\n  - a:2", `3:5: a second topic "a"`},
-		{"topics:\n  - order events", `2:5: an invalid topic name: 'order events' contains one or more characters other than ASCII alphanumerics, '.', '_' and '-'`},
+		{"topics:\n  - order events", `2:5: topic "order events": Topic name is invalid: 'order events' contains one or more characters other than ASCII alphanumerics, '.', '_' and '-'`},
 		{"topics:\n  - partitions: 2", `2:5: a topic without a name`},
 		{"topics:\n  - name: a\n    partition: 2", `3:5: unknown key "partition": want name, partitions, configs or records; did you mean "partitions"?`},
 		{"topics:\n  - name: a\n    partitions: 10001", `3:17: unexpected "10001": want a whole number from 1 to 10000`},
