@@ -11,9 +11,6 @@ import (
 
 // This file is for a suite that empties nothing between its tests, as with Spring's @EmbeddedKafka.
 
-// keptScope is the scope of such a test.
-const keptScope = "kept"
-
 var errSetsUp = errors.New("this test shares its broker's state, so its scenario can only say what passes: add a fault rule in the test itself")
 
 // Begin begins a verdict, and renews the rules of the flags. A test's own rules stay, because nothing else is undone either.

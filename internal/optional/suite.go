@@ -22,6 +22,9 @@ const (
 	fromFlags
 )
 
+// keptScope is the scope of a test whose suite empties nothing between its tests.
+const keptScope = "kept"
+
 // A suite is the web.Suite of a broker. The time before the first scenario counts as a test, because a global setup sends none.
 type suite struct {
 	server *server.Server

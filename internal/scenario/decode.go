@@ -12,7 +12,6 @@ import (
 	"github.com/fencepostmq/fencepost/internal/broker/config"
 	"github.com/fencepostmq/fencepost/internal/cluster"
 	"github.com/fencepostmq/fencepost/internal/fault"
-	"github.com/fencepostmq/fencepost/internal/sweep/compare/naming"
 	"github.com/fencepostmq/fencepost/internal/text"
 	"github.com/fencepostmq/fencepost/internal/verdict/identity"
 	"github.com/goccy/go-yaml/ast"
@@ -272,7 +271,7 @@ func (d *decoder) topic(n ast.Node, names map[string]bool) (t Topic) {
 	}
 	if t.Name == "" {
 		d.errorAt(start(n), "a topic without a name")
-	} else if problem := config.TopicNameProblem(naming.InRun(t.Name, "run")); problem != "" {
+	} else if problem := config.TopicNameProblem(strings.ReplaceAll(t.Name, "{run}", "run")); problem != "" {
 		d.errorAt(start(n), fmt.Sprintf("topic %q: Topic name is invalid: %s", t.Name, text.Printable(problem))) // as the broker says it
 	} else if names[t.Name] {
 		d.errorAt(start(n), fmt.Sprintf("a second topic %q", t.Name))
