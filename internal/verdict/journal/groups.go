@@ -115,7 +115,8 @@ func (j *Journal) committed(r *request, commit *kmsg.OffsetCommitRequest, reply 
 	}
 }
 
-// readEnds gets the bounds of each partition that a group reads, because its lag has records that no client wrote, and none that have expired.
+// readEnds gets the start and the end of each partition that a group reads. The lag needs the start, because expired records do not count.
+// It needs the end, because records that no client wrote do count.
 func (j *Journal) readEnds(ctx context.Context) {
 	var all []*ledger
 	j.withLock(func() {
