@@ -8,12 +8,17 @@ import (
 	"os"
 	"os/signal"
 	"strings"
+	"sync"
 	"syscall"
 
 	"github.com/IBM/sarama"
 )
 
-type mailer struct{ mails *os.File }
+type mailer struct {
+	mails *os.File
+	// Each partition has a goroutine, and each commit has all partitions. These releases let an older commit overtake a newer one.
+	commits *sync.Mutex
+}
 
 func (mailer) Setup(sarama.ConsumerGroupSession) error   { return nil }
 func (mailer) Cleanup(sarama.ConsumerGroupSession) error { return nil }
@@ -24,7 +29,9 @@ func (m mailer) ConsumeClaim(session sarama.ConsumerGroupSession, claim sarama.C
 			return err
 		}
 		session.MarkMessage(order, "")
+		m.commits.Lock()
 		session.Commit()
+		m.commits.Unlock()
 	}
 	return nil
 }
@@ -36,6 +43,7 @@ func main() {
 	}
 	config := sarama.NewConfig()
 	config.Version, config.Consumer.Offsets.Initial = sarama.V1_0_0_0, sarama.OffsetOldest
+	config.Consumer.Offsets.AutoCommit.Enable = false
 	group, err := sarama.NewConsumerGroup(strings.Split(os.Getenv("KAFKA_BOOTSTRAP_SERVERS"), ","), "mailer", config)
 	if err != nil {
 		log.Fatal(err)
@@ -44,7 +52,7 @@ func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM)
 	defer stop()
 	for ctx.Err() == nil {
-		if err := group.Consume(ctx, []string{"orders"}, mailer{mails}); err != nil {
+		if err := group.Consume(ctx, []string{"orders"}, mailer{mails, new(sync.Mutex)}); err != nil {
 			log.Print(err)
 		}
 	}
