@@ -140,9 +140,9 @@ func (end *endState) cureForRepeat(request int, d state.Difference) cause.Cause 
 		return w.cure(cause.Resends, "send the same key and value in each attempt, with an id that is stored before the first, so that readers can drop a repeat"+allow)
 	case w.isConsumer && repeats == cause.RepeatsWork:
 		return w.cure(repeats, "a record may come again: make the effect idempotent, for example with a unique key on the id of the event"+allow)
-	case len(end.rec.FailedCalls) > 0:
+	case end.rec.HasDeliveredFailure():
 		return w.cure(repeats, "a call that fails may have had its effect: make it idempotent before you repeat it"+allow)
-	case w.isConsumer:
+	case w.isConsumer || len(end.rec.FailedCalls) > 0:
 		return w.cure(repeats, "do not repeat the work because a later step has failed, or make the effect idempotent"+allow)
 	}
 	return cause.Cause{}
@@ -150,6 +150,9 @@ func (end *endState) cureForRepeat(request int, d state.Difference) cause.Cause 
 
 // wasRetried reports whether the writer of a sink has repeated the work of a request after an error, and without a crash.
 func (end *endState) wasRetried(request int, sink string, w writer) bool {
+	if end.hasGotCopy(request, w) {
+		return false
+	}
 	if !end.wasRepeated(request, sink) {
 		return cause.HasOnlyRetried(end.rec, w.process)
 	}

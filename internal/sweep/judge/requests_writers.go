@@ -65,6 +65,19 @@ func (end *endState) wasFetchedAgain(request int, w writer) bool {
 	return false
 }
 
+// hasGotCopy reports whether a writer reads a topic to which a request was written more often than without faults, as by a relay that has failed to mark it.
+func (end *endState) hasGotCopy(request int, w writer) bool {
+	topics := map[string]bool{}
+	for _, a := range recording.ActsOf(end.rec, request) {
+		for p := range a.Ranges {
+			if a.Instance == w.instance {
+				topics[naming.PlainName(p.Topic, end.rec.Name)] = true
+			}
+		}
+	}
+	return slices.ContainsFunc(end.Effects[request], func(sink string) bool { return topics[sink] && end.wasRepeated(request, sink) })
+}
+
 // beganLate reports whether a consumer has begun a partition after offset 0 although nothing was committed there, as with auto.offset.reset=latest.
 func (end *endState) beganLate(w writer) bool {
 	t := &end.rec.Trace

@@ -245,7 +245,7 @@ func (e *Evidence) causeOfRepeat() *Cause {
 	case len(r.FailedCalls) > 0:
 		c.Text = e.Again() + " after a call had failed"
 		c.Advice = e.adviceForIdempotence()
-		if slices.ContainsFunc(r.FailedCalls, func(call recording.FailedCall) bool { return call.Delivered }) {
+		if r.HasDeliveredFailure() {
 			c.Advice = "a call that fails may have had its effect: " + c.Advice
 		}
 		c.Reach = AtThisFault

@@ -88,14 +88,15 @@ func (e *Evidence) hasExtraWrite() bool {
 }
 
 // failuresBeforeRepeat returns the requests of a process that have failed before the last write of a path to its sink.
-// It returns none if a crash or a takeover lies between the record's writes. Those to other outputs count: a row that is twice in an outbox is sent twice.
+// It returns none if a crash or a takeover lies between the record's writes. Those of that process to other outputs count: a row that is twice in an outbox is sent twice.
 func failuresBeforeRepeat(r *recording.Recording, path *story.Path) []trace.Act {
 	writes := lists.Filter(path.Steps, func(s story.Step) bool { return s.ChangedSink() })
 	if len(writes) == 0 {
 		return nil
 	}
 	first, last := writes[0], writes[len(writes)-1]
-	if path.Has(func(s *story.Step) bool { return s.Took && s.Ended <= last.Ended && s.Life != last.Life }) {
+	isOfAnotherLife := func(s *story.Step) bool { return s.Life != last.Life && (s.ToSink || s.Process == last.Process) }
+	if path.Has(func(s *story.Step) bool { return s.Took && s.Ended <= last.Ended && isOfAnotherLife(s) }) {
 		return nil
 	}
 	earlier := lists.Filter(r.Acts, func(a trace.Act) bool { return a.Life == first.Life && a.Ended <= last.Seconds })

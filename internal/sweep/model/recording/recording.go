@@ -257,6 +257,11 @@ func (r *Recording) GotError() bool {
 	return len(r.FailedCalls)+len(r.Trace.Failures) > 0 || slices.ContainsFunc(r.Events, func(e trace.Event) bool { return e.Error != "" })
 }
 
+// HasDeliveredFailure reports whether a call has reached its server and has failed, so that it may have had its effect.
+func (r *Recording) HasDeliveredFailure() bool {
+	return slices.ContainsFunc(r.FailedCalls, func(call FailedCall) bool { return call.Delivered })
+}
+
 // AddedFault returns what the sweep has added to the fault of a cell, as the end of the sentence about its moment, or "".
 func (r *Recording) AddedFault() string {
 	if r.KilledAfter == 0 {
