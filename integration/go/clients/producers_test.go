@@ -82,7 +82,8 @@ func withFranzGo(options ...kgo.Opt) producer {
 
 func withKafkaGo(acks kafka.RequiredAcks, cleanUp func(*kafka.Transport)) producer {
 	return func(ctx context.Context, address string, dial dialFunc) error {
-		transport := &kafka.Transport{Dial: dial}
+		// kafka-go asks for Metadata after a random part of MetadataTTL. By default that may or may not fall into a run.
+		transport := &kafka.Transport{Dial: dial, MetadataTTL: 10_000 * time.Hour}
 		defer cleanUp(transport)
 		writer := &kafka.Writer{Addr: kafka.TCP(address), Topic: "orders", RequiredAcks: acks, Transport: transport}
 		defer writer.Close()
