@@ -22,8 +22,9 @@ import (
 func TestDriversH2(t *testing.T) {
 	tier.Need(t, tier.Full)
 	pg := servertest.StartPostgres(t)
-	java := "JAVA_TOOL_OPTIONS=-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Djava.io.tmpdir=" + t.TempDir()
-	wrong := []string{java, "WRONG=true"}
+	temp := t.TempDir() // the usual one contains the recipe's project, so a sweep keeps it closed
+	java := []string{"TMPDIR=" + temp, "JAVA_TOOL_OPTIONS=-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Djava.io.tmpdir=" + temp}
+	wrong := append([]string{"WRONG=true"}, java...)
 
 	t.Run("the wrong one passes on H2", func(t *testing.T) {
 		command := []string{"--", "java", "-jar", onlyFile(t, shopJar), "--server.port={port:web}"}
@@ -38,7 +39,7 @@ func TestDriversH2(t *testing.T) {
 		wantFinding(t, r, cell.WrongValue, `got 202, but balance in table "accounts" is 100000, and 100300 without faults`, "COMMIT")
 	})
 	t.Run("the right one passes with the recipe", func(t *testing.T) {
-		r := sweepH2Recipe(t, pg, []string{java})
+		r := sweepH2Recipe(t, pg, java)
 		wantPass(t, r, map[cell.Outcome][]string{cell.Blocked: {cell.Garbage}}) // its error handler retries for ever
 		if pointsToH2(r) {
 			t.Errorf("the report points to the recipe: %v", r.NotTried)
