@@ -92,7 +92,8 @@ func TestProcessToChange(t *testing.T) {
 // TestCopyOfRelayIsNoRetry has one process, whose relay fails to mark a row. Its consumer gets the record twice, and retries nothing.
 func TestCopyOfRelayIsNoRetry(t *testing.T) {
 	tier.Need(t, tier.EndToEnd)
-	r := sweepApp(t, appDesignOf(7000205), "STORE/before/outage/POST-orders.2")
+	d := appDesign{Flow: viaOutbox, PollEvery: 5 * time.Second, Marks: true, Books: booksBalance, Commits: afterRecord, OnFailure: retries, WorkTime: 300 * time.Millisecond, Orders: 3}
+	r := sweepApp(t, &d, "STORE/before/outage/POST-orders.2")
 	if wantMistakes(t, r, cause.RepeatsWork); !strings.Contains(r.Findings[0].Advice, "a record may come again") {
 		t.Error(r)
 	}
