@@ -82,12 +82,19 @@ func withFranzGo(options ...kgo.Opt) producer {
 
 func withKafkaGo(acks kafka.RequiredAcks, cleanUp func(*kafka.Transport)) producer {
 	return func(ctx context.Context, address string, dial dialFunc) error {
-		// kafka-go asks for Metadata after a random part of MetadataTTL. By default that may or may not fall into a run.
+		// kafka-go asks for Metadata again after a random part of MetadataTTL, which by default may or may not fall into a run.
+		// Here it asks before the last order, because closing the connections also drops what it knows.
+		// Without acks, the next connection could overtake a record on the closed one.
 		transport := &kafka.Transport{Dial: dial, MetadataTTL: 10_000 * time.Hour}
 		defer cleanUp(transport)
 		writer := &kafka.Writer{Addr: kafka.TCP(address), Topic: "orders", RequiredAcks: acks, Transport: transport}
 		defer writer.Close()
-		return eachOrder(func(order string) error { return writer.WriteMessages(ctx, kafka.Message{Value: []byte(order)}) })
+		return eachOrder(func(order string) error {
+			if acks != kafka.RequireNone && order == orders[len(orders)-1] {
+				transport.CloseIdleConnections()
+			}
+			return writer.WriteMessages(ctx, kafka.Message{Value: []byte(order)})
+		})
 	}
 }
 
