@@ -8,6 +8,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
+	"github.com/fencepostmq/fencepost/internal/sweep/play"
 )
 
 // This file chooses between feeding the input files side by side and in order.
@@ -40,7 +41,7 @@ func (s *session) calibrateInOrder(ctx context.Context, order *spec.Order) (*bas
 // chooseOrder gets the result of the runs without faults, and plays them again if another order of the input may give a better one.
 func (s *session) chooseOrder(ctx context.Context, b *baseline.Baseline, err error) (*baseline.Baseline, error) {
 	switch {
-	case disagrees(err):
+	case mayBeDueToOrder(err):
 		b, err = s.orderUntilAgreement(ctx, err)
 	case err == nil && s.feeding.order == nil && !s.feeding.isFinal && b.MayCompareMoreInOrder():
 		b, err = s.orderIfBetter(ctx, b)
@@ -60,7 +61,13 @@ func disagrees(err error) bool {
 	return ok
 }
 
-// orderUntilAgreement keeps ever more of the input's order. err is the disagreement so far.
+// mayBeDueToOrder reports whether the runs without faults may have failed because a record came before one that it needs.
+func mayBeDueToOrder(err error) bool {
+	_, isStuck := errors.AsType[play.StuckError](err)
+	return isStuck || disagrees(err)
+}
+
+// orderUntilAgreement keeps ever more of the input's order. err is the failure so far.
 func (s *session) orderUntilAgreement(ctx context.Context, err error) (b *baseline.Baseline, _ error) {
 	in, choice := s.spec.Input, s.feeding
 	if choice.order == nil && len(in.Files) > 1 {

@@ -47,7 +47,7 @@ func (s *session) mayBeDueToPartitions(err error) bool {
 	if s.tuning.HasExtractedJar() && mayBeDueToExtraction(err) {
 		return false // that is tried first
 	}
-	return disagrees(err) || s.partitions.hasSetback.Load()
+	return mayBeDueToOrder(err) || s.partitions.hasSetback.Load()
 }
 
 // choosePartitions is calibrate. It plays the runs without faults again with one partition, if that may give a better result.

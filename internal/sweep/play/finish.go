@@ -49,7 +49,7 @@ func (p *Player) Finish() {
 			p.surveyEnd(v)
 		}
 		if step == pace.GiveUp && p.script.Goal == pace.AnyOutputs {
-			p.Stage.Fail(p.Stage.Commands.Errorf("the program stopped reading its input, and was silent for %s", v.Idle.Round(time.Second)))
+			p.Stage.Fail(p.stoppedReading(v))
 		}
 		p.Rec.Silence, p.Rec.Terminated = v.Idle, p.Stage.Reader.IsAlive()
 		p.Rec.Failing = cmp.Or(p.failing(v), p.Rec.Failing)
@@ -65,6 +65,19 @@ func (p *Player) Finish() {
 	if p.script.Goal != pace.AnyOutputs {
 		p.LookAtRemains()
 	}
+}
+
+// A StuckError says that a program has asked for all partitions of its input, and has stopped reading before their end, without any fault.
+// It may wait for a record that comes earlier in production.
+type StuckError struct{ error }
+
+// stoppedReading returns the error of a run without faults whose program has not fetched all of its input.
+func (p *Player) stoppedReading(v *stage.Snapshot) error {
+	err := p.Stage.Commands.Errorf("the program stopped reading its input, and was silent for %s", v.Idle.Round(time.Second))
+	if !v.Ready {
+		return err
+	}
+	return StuckError{err}
 }
 
 // AwaitFinish waits as finish does, but returns the step that would stop the program.

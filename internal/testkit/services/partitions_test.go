@@ -45,6 +45,9 @@ func TestTwoPartitions(t *testing.T) {
 		"updates without a key, and an early commit": {overwriting(upserts, design{Commits: beforeWork}), "overtaken", withKey(""), result.Failed, ""},
 		"related records without a key":              {chained(design{}), "backlog", withKey(""), result.Passed, ""},
 		"related records with different keys":        {chained(design{}), "backlog", withKey("id"), result.Passed, "if one partition of the input comes late"},
+		"a wait for a record of the other partition": {
+			plain(design{Sink: toTable, Key: true, Records: 20, saga: saga{Chains: 10, Waits: true}}), "backlog", withKey("id"), result.Passed, "stopped reading its input",
+		},
 		"a join that reads only the first partition": {
 			plain(design{Sink: toTable, Key: true, Joins: true}), "backlog", withKey(""), result.Passed, "reads only one partition",
 		},

@@ -23,6 +23,7 @@ type saga struct {
 	// No seed chooses these.
 	IsLucky   bool   // no record comes too early in the runs without faults
 	OnlyReply string // the id of the only record that needs the one before
+	Waits     bool   // for the earlier record, in its poll loop, and does not drop the reply
 }
 
 // lacksEarlier reports whether an order needs one that has not had its effect. A write whose response is lost has had it.

@@ -195,6 +195,11 @@ func (s *service) handle(records []*kgo.Record) {
 			isDropped = s.OnBad == dropsBatch
 		case isDropped || !s.wants(o) || s.Joins && !s.known[o.Customer]:
 			s.done(r)
+		case s.Waits:
+			for s.world.lacksEarlier(o) {
+				s.sleep(time.Second)
+			}
+			s.work(r)
 		case s.world.lacksEarlier(o):
 			s.logf("%s is unknown", o.Ref)
 			s.done(r)
