@@ -291,7 +291,7 @@ const unknownTopicOrPartition = 3
 // awaitConfig waits until a topic's config has a value.
 func awaitConfig(alias, key, value string) step {
 	return prepareStep(fmt.Sprintf("%s has %s=%s", alias, key, value), func(s *scriptState) error {
-		return s.await(key, func() (bool, error) {
+		err := s.await(key, func() (bool, error) {
 			r := describing(1, kmsg.ConfigResourceTypeTopic, alias, key)
 			s.resolveNames(r)
 			resp, err := s.ask(r)
@@ -301,6 +301,12 @@ func awaitConfig(alias, key, value string) step {
 			resource := resp.(*kmsg.DescribeConfigsResponse).Resources[0]
 			return len(resource.Configs) == 1 && resource.Configs[0].Value != nil && *resource.Configs[0].Value == value, nil
 		})
+		if err != nil {
+			return err
+		}
+		// Kafka describes a new value before its logs use it. It applies changes one after the other, so they do once a later topic is there.
+		_, err = topic(fmt.Sprint("after-config-", len(s.topics)), 1).play(s)
+		return err
 	})
 }
 
