@@ -56,12 +56,14 @@ func runGateway(t *testing.T, options ...kafkatest.Option) *kafkatest.Broker {
 
 func TestGatewayVerdict(t *testing.T) {
 	for _, tt := range []struct {
-		topic  string
-		client []kgo.Opt
-		want   string
+		topic   string
+		client  []kgo.Opt
+		records map[string]uint64
+		want    string
 	}{
-		{"gateway-idempotent", nil, string(kafkatest.ExactlyOnce)},
-		{"gateway-plain", []kgo.Opt{kgo.DisableIdempotentWrite()}, string(kafkatest.NotExactlyOnce)},
+		{"gateway-idempotent", nil, nil, string(kafkatest.Undecided)}, // the records are equal, and a fault has fired
+		{"gateway-counted", nil, map[string]uint64{"gateway-counted": 3}, string(kafkatest.ExactlyOnce)},
+		{"gateway-plain", []kgo.Opt{kgo.DisableIdempotentWrite()}, nil, string(kafkatest.NotExactlyOnce)},
 	} {
 		t.Run(tt.topic, func(t *testing.T) {
 			gateway := runGateway(t, kafkatest.Topic(tt.topic, 1), kafkatest.Fault("disconnect after produce attempt=1 times=all"))
@@ -75,7 +77,7 @@ func TestGatewayVerdict(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			v, err := gateway.Verdict(t.Context(), kafkatest.Query{Final: true})
+			v, err := gateway.Verdict(t.Context(), kafkatest.Query{Final: true, Records: tt.records})
 			if err != nil || string(v.State) != tt.want {
 				t.Errorf("got %v (%v), want %s", v, err, tt.want)
 			}
