@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"fmt"
+	"sync"
 	"sync/atomic"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -86,22 +87,35 @@ func joinInMemory() {
 	if bug == "forgets" {
 		options = append(options, kgo.ConsumerGroup("rates"), kgo.DisableAutoCommit())
 	}
-	table, rates := newClient(options), map[string]int{}
+	table := newClient(options)
 	hasReadAll := bug == "forgets" && hasCommitted(table, "rates")
+	var rates sync.Map
+	rateOf := func(customer string) int {
+		stored, _ := rates.Load(customer)
+		rate, _ := stored.(int)
+		return rate
+	}
 	read := func() {
 		for r := range table.PollFetches(ctx).RecordsAll() {
-			rates[orderOf(r).Customer] = orderOf(r).Cents
+			rates.Store(orderOf(r).Customer, orderOf(r).Cents)
 		}
 		if bug == "forgets" {
 			check(table.CommitUncommittedOffsets(ctx))
 		}
 	}
+	if hasReadAll { // no order waits for a rate, but later rates still have to be read
+		go func() {
+			for {
+				read()
+			}
+		}()
+	}
 	handleRecords(func(r *kgo.Record) error {
 		o := orderOf(r)
-		for rates[o.Customer] == 0 && !hasReadAll {
+		for rateOf(o.Customer) == 0 && !hasReadAll {
 			read()
 		}
-		o.Cents *= rates[o.Customer]
+		o.Cents *= rateOf(o.Customer)
 		return once(o, addRow(o))
 	})
 }
