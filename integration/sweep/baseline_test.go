@@ -27,8 +27,10 @@ func testDependencyBaseline(t *testing.T, server sqlServer) {
 	if !tier.Runs(tier.Full) {
 		cells, same = []string{"--only", "DATABASE_URL/before/cut/*", "--only", "DATABASE_URL/before/pause/*", "--only", "garbage"}, 0
 	}
+	// With two partitions, two instances race in the cell join, which then shows the bug checks-first only in some sweeps.
+	onePartition := []string{"--topic", "orders:1"}
 	sweep := func(t *testing.T, bugs string, flags ...string) result.Result {
-		return sweepCommand(t, nil, slices.Concat(dependencyFlags(t, server, "sql-shop"), cells, flags), service(t, "sql-shop", bugs))
+		return sweepCommand(t, nil, slices.Concat(dependencyFlags(t, server, "sql-shop"), onePartition, cells, flags), service(t, "sql-shop", bugs))
 	}
 	wantChanges := func(t *testing.T, bugs string, want ...string) {
 		r := sweep(t, bugs, "--baseline", saved)

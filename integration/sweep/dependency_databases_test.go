@@ -113,6 +113,7 @@ func TestDependencyTables(t *testing.T) {
 		CREATE TRIGGER audit BEFORE UPDATE ON latest FOR EACH ROW EXECUTE FUNCTION audit()`)
 	sweep := func(flags ...string) result.Result {
 		flags = append(flags, "--setup", `psql -v ON_ERROR_STOP=1 "$DATABASE_URL" -f `+migration, "--only", "offset_commit/before/kill/last")
+		flags = append(flags, "--topic", "orders:1") // so that the last commit is that of the last line
 		return sweepCommand(t, nil, append(dependencyFlags(t, pg, "sql-latest"), flags...), service(t, "sql-latest", "overwrites"))
 	}
 	r := sweep()

@@ -96,6 +96,7 @@ func TestDependencyLateLoader(t *testing.T) {
 	tier.Need(t, tier.Full)
 	server := postgres.Get(t)
 	flags := []string{"--service", "--input", "orders=" + ordersFile(t), "--dependency", "DATABASE_URL=" + newBilling(t, server), "--only", "DATABASE_URL/after/kill"}
+	flags = append(flags, "--topic", "orders:1") // the loader stores one offset
 	r := sweepCommand(t, nil, flags, service(t, "sql-loader", ""))
 	hit := map[string]cell.Outcome{}
 	for _, c := range r.Cells {

@@ -161,8 +161,11 @@ func testDependencyPairs(t *testing.T, server sqlServer) {
 				tier.Need(t, tier.Full)
 			}
 			t.Parallel()
-			r := sweepCommand(t, nil, append(dependencyFlags(t, server, c.design), "--only", c.cell), service(t, c.design, c.bug))
-			wantFinding(t, r, c.outcome, c.words...)
+			flags := append(dependencyFlags(t, server, c.design), "--only", c.cell)
+			if c.design == "sql-latest" { // its words name the record that the fault hits in a single partition
+				flags = append(flags, "--topic", "orders:1")
+			}
+			wantFinding(t, sweepCommand(t, nil, flags, service(t, c.design, c.bug)), c.outcome, c.words...)
 		})
 	}
 	for _, c := range []struct{ design, quickCell string }{
@@ -183,7 +186,7 @@ func testDependencyPairs(t *testing.T, server sqlServer) {
 			}
 			others := map[cell.Outcome][]string{cell.Blocked: badRecords}
 			if c.design == "sql-outbox" { // its relay may send an invoice again, and dies with the process at a bad record
-				others[cell.Duplicated], others[cell.Undecided] = []string{"kill", "sigterm", "pause", "handover", "cut", "mid-poll", "outage", "sigterm-in-outage", "overtaken", "ahead", "alone"}, badRecords
+				others[cell.Duplicated], others[cell.Undecided] = []string{"kill", "sigterm", "pause", "handover", "join", "cut", "mid-poll", "outage", "sigterm-in-outage", "overtaken", "ahead", "alone"}, badRecords
 			}
 			wantPass(t, sweepCommand(t, nil, flags, service(t, c.design, "")), others)
 		})
