@@ -64,7 +64,7 @@ func (p *Player) awaitFirstRead() (v *stage.Snapshot, connected time.Time) {
 		}
 		if topic := p.partlyRead(v); topic == "" {
 			notInPart = time.Now()
-		} else if time.Since(notInPart) >= p.Spec.Timers.Lost {
+		} else if time.Since(notInPart) >= p.timeForAllPartitions(v) {
 			s.Fail(errors.New("the program reads only one partition of " + phrase.TopicList([]string{topic})))
 			return true
 		}
@@ -85,6 +85,12 @@ func (p *Player) awaitFirstRead() (v *stage.Snapshot, connected time.Time) {
 		v = s.Snapshot()
 	}
 	return v, connected
+}
+
+// timeForAllPartitions returns how long a program may read only a part of its partitions. franz-go sends its first Fetch as soon as it has
+// the offset of one partition, and asks for the others only when that Fetch has ended.
+func (p *Player) timeForAllPartitions(v *stage.Snapshot) time.Duration {
+	return max(p.Spec.Timers.Lost, v.Current(trace.ReaderInstance).FetchWait+p.Spec.Timers.Flush)
 }
 
 // partlyRead returns an input topic with partitions of the sweep's choice, of which the program reads some but not all, or "".

@@ -35,6 +35,7 @@ type consumer struct {
 	member     string
 	generation int32
 	mustJoin   bool
+	hasFetched bool
 	toldAt     time.Time // of a rebalance
 	positions  offsets   // nil while it has no assignment
 }
@@ -72,7 +73,12 @@ func (c *consumer) poll() []*kgo.Record {
 		c.sleep(fetchWait)
 		return nil
 	}
-	records, next := c.fetch(c.input(), c.positions, fetchWait)
+	from, wait := c.positions, fetchWait
+	if d := c.world.design; d != nil && d.BeginsWithOne && !c.hasFetched {
+		from, wait = offsets{0: c.positions[0]}, 6*time.Second
+	}
+	c.hasFetched = true
+	records, next := c.fetch(c.input(), from, wait)
 	if c.mustJoin {
 		return nil
 	}

@@ -63,6 +63,7 @@ type design struct {
 	// No seed chooses these.
 	Assigns       bool // it reads all partitions from their start, without a group
 	NeedsRecord   bool // it subscribes only once its topic has a record
+	BeginsWithOne bool // its first Fetch has one partition and a long wait, as that of franz-go may have
 	WritesTwice   bool
 	RejectsRepeat bool // with a Key, a repeated write fails
 	ForgetsTable  bool // a new process reads the customers from where the last one was

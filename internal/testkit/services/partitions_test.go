@@ -48,6 +48,9 @@ func TestTwoPartitions(t *testing.T) {
 		"a wait for a record of the other partition": {
 			plain(design{Sink: toTable, Key: true, Records: 20, saga: saga{Chains: 10, Waits: true}}), "backlog", withKey("id"), result.Passed, "stopped reading its input",
 		},
+		"a first Fetch of only one partition": {
+			plain(design{Sink: toTable, Key: true, BeginsWithOne: true}), "backlog", withKey(""), result.Passed, "",
+		},
 		"a join that reads only the first partition": {
 			plain(design{Sink: toTable, Key: true, Joins: true}), "backlog", withKey(""), result.Passed, "reads only one partition",
 		},

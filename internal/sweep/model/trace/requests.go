@@ -54,6 +54,7 @@ func (t *Trace) beginLocked(x *exchange) {
 	l.Connected = true
 	t.recognizeLocked(x)
 	if fetch, ok := req.Body.(*kmsg.FetchRequest); ok { // now, because the response may take seconds
+		l.FetchWait = max(l.FetchWait, time.Duration(fetch.MaxWaitMillis)*time.Millisecond)
 		for tp, offset := range wire.FetchOffsets(fetch) {
 			t.fetchingLocked(l, Partition(tp), offset)
 		}

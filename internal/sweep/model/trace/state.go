@@ -84,6 +84,7 @@ type Life struct {
 	Positions map[Partition]Position // of the partitions that it fetches
 	Delivered time.Time              `json:"-"` // when it last got records
 	Polled    time.Time              `json:"-"` // when its last Fetch has ended, also one without records
+	FetchWait time.Duration          `json:"-"` // the longest that it has let a Fetch wait for records
 }
 
 // A Member is a membership in a group.
