@@ -107,6 +107,12 @@ func (f *inFlight) topics(upTo uint64) map[string]int {
 	return n
 }
 
+func (j *Journal) newestRequest() uint64 {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	return j.inFlight.last
+}
+
 // AwaitInFlight waits until the requests that are in flight now have ended, for inFlightTime
 // at most. It returns the number of the newest request.
 func (j *Journal) AwaitInFlight(ctx context.Context) (upTo uint64) {
