@@ -78,6 +78,21 @@ func TestAcrossReset(t *testing.T) {
 			t.Error(v)
 		}
 	})
+	for value, want := range map[string]verdict.State{"o-0=v": verdict.ExactlyOnce, "o-2=v": verdict.NotExactlyOnce} {
+		// librdkafka does not send a rejected batch again once a later one is acknowledged.
+		t.Run("a rejection of "+value+" with the sequence number of a stored batch", func(t *testing.T) {
+			s := newSetup(t, Options{}, "error NOT_LEADER_OR_FOLLOWER after produce nth=1", "error NOT_LEADER_OR_FOLLOWER before produce nth=2")
+			p := s.peer("c")
+			p.send(by(1000, 0, "o-0=v"))
+			s.journal.Reset()
+			s.journal.Reset() // a test without records
+			p.send(by(1000, 0, value))
+			p.send(by(1000, 1, "o-1=v"))
+			if v := s.verdict(); v.State != want {
+				t.Error(v)
+			}
+		})
+	}
 	t.Run("a request has waited on its connection", func(t *testing.T) {
 		s := newSetup(t, Options{}, "disconnect before produce")
 		req := s.peer("c").request(produceRequest(-1, map[wire.TopicPartition][]byte{{Topic: "orders"}: plain("o-0").raw()}))

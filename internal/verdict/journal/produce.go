@@ -274,6 +274,9 @@ func (d *deliveries) recordLocked(b *wire.Batch, e *Event, hasTime bool) *hashed
 	if b.Err != nil || e.Result.Outcome == Unknown || s.history.Incomplete {
 		return nil
 	}
+	if !e.Result.Outcome.Stored() && d.journal.earlier.has(p.TopicPartition, &b.Header) {
+		return nil
+	}
 	if d.addToRunLocked(p, b, e) {
 		return nil
 	}

@@ -43,6 +43,7 @@ type sentBatch struct {
 // sentBatches are the newest batches that a producer sent to one partition. They are for the attempt
 // numbers of events and fault rules. The broker has its own memory of the last five.
 type sentBatches struct {
+	writer writer
 	ring   [maxSent]sentBatch
 	newest uint // position in ring
 
@@ -97,6 +98,7 @@ func (s *state) attempt(p *partition, b *wire.Batch, client string) (sent *sentB
 	} else {
 		batches, added := s.producers.findOrAdd(p.producerKey(b.Header.ProducerID), maxProducers)
 		if added {
+			batches.writer = writer{p.TopicPartition, b.Header.ProducerID}
 			p.topic.countProducer(b.Header.ProducerID)
 		}
 		sent = batches.findOrAdd(&b.Header)
