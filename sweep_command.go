@@ -147,7 +147,7 @@ func SweepCommand(t kafkatest.TB, p Program, options ...kafkatest.SweepOption) {
 		}
 	}
 	var text strings.Builder
-	report.Write(&text, swept, report.Text, report.Style{}) //nolint:errcheck // a Builder does not fail
+	report.Write(&text, swept, report.Text, report.Style{}) // a Builder does not fail
 	switch {
 	case ctx.Err() != nil:
 		t.Errorf("fencepost: interrupted after %d of %d cells: %v\n%s", len(swept.Cells), swept.Planned, context.Cause(ctx), &text)
@@ -188,7 +188,7 @@ func sweepContext(t kafkatest.TB) (_ context.Context, stop func()) {
 		cancel()
 		restore()
 		if self, err := os.FindProcess(os.Getpid()); interrupted && err == nil {
-			self.Signal(os.Interrupt) //nolint:errcheck // then the other tests run
+			self.Signal(os.Interrupt) // then the other tests run
 		}
 	}
 }

@@ -93,7 +93,7 @@ func (b *baseline) serve(c net.Conn) error {
 			response, records = b.fetch, chunk[fetches%perChunk*b.records:][:b.records]
 			fetches++
 		}
-		w.Write(response[:4]) //nolint:errcheck // Flush returns the error
+		w.Write(response[:4]) // Flush returns the error
 		w.Write(correlation[:])
 		w.Write(response[8:])
 		w.Write(records)

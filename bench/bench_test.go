@@ -13,7 +13,7 @@ import (
 // TestMain lets the test binary serve as the baseline, which bench starts as a process.
 func TestMain(m *testing.M) {
 	if len(os.Args) > 1 && os.Args[1] == baselineCommand {
-		runBaseline(os.Args[2:], os.Stdout) //nolint:errcheck // the test fails when it gets no response
+		runBaseline(os.Args[2:], os.Stdout) // the test fails when it gets no response
 		return
 	}
 	m.Run()

@@ -37,7 +37,7 @@ func relay(l net.Listener, upstream string, delay time.Duration) error {
 		pass := func(to, from net.Conn) {
 			defer to.Close()
 			buf := make([]byte, 64<<10)
-			io.CopyBuffer(struct{ io.Writer }{to}, struct{ io.Reader }{from}, buf) //nolint:errcheck // one side has closed the connection
+			io.CopyBuffer(struct{ io.Writer }{to}, struct{ io.Reader }{from}, buf) // one side has closed the connection
 		}
 		if delay > 0 {
 			go passLate(server, client, delay)
@@ -69,6 +69,6 @@ func passLate(to, from net.Conn, delay time.Duration) {
 	}()
 	for c := range chunks {
 		time.Sleep(time.Until(c.due))
-		to.Write(c.bytes) //nolint:errcheck // then the other direction ends, too
+		to.Write(c.bytes) // then the other direction ends, too
 	}
 }

@@ -51,7 +51,7 @@ func direct(fencepost []string) starter {
 			return nil, err
 		}
 		if w.delay > 0 {
-			go relay(l, s.address, w.delay) //nolint:errcheck // it ends with l
+			go relay(l, s.address, w.delay) // it ends with l
 			s.address = l.Addr().String()
 		}
 		stop := s.stop
@@ -115,8 +115,8 @@ func startProcess(ctx context.Context, command ...string) (*server, error) {
 		return nil, err
 	}
 	kill := func() {
-		cmd.Process.Kill() //nolint:errcheck // it may have ended
-		cmd.Wait()         //nolint:errcheck // it was killed
+		cmd.Process.Kill() // it may have ended
+		cmd.Wait()         // it was killed
 	}
 	line, err := bufio.NewReader(out).ReadString('\n')
 	address := addressPattern.FindString(line)

@@ -97,7 +97,7 @@ func (m chaosMember) options() []kgo.Opt {
 // report writes an event.
 func (m chaosMember) report(e chaosEvent) {
 	e.Member = m.Name
-	json.NewEncoder(os.Stdout).Encode(e) //nolint:errcheck // the check finds missing events
+	json.NewEncoder(os.Stdout).Encode(e) // the check finds missing events
 }
 
 // read polls once.
@@ -125,5 +125,5 @@ func (m chaosMember) commit(ctx context.Context, client *kgo.Client) {
 	}
 	committing, cancel := context.WithTimeout(ctx, chaosSession)
 	defer cancel()
-	client.CommitUncommittedOffsets(committing) //nolint:errcheck // the next commit tries again
+	client.CommitUncommittedOffsets(committing) // the next commit tries again
 }

@@ -101,7 +101,7 @@ func newChaosGroupTest(t *testing.T, seed uint64, consumerProtocol bool, faults 
 	go func() {
 		defer close(c.eventsDone)
 		defer read.Close()
-		io.Copy(&c.events, read) //nolint:errcheck // the check finds missing events
+		io.Copy(&c.events, read) // the check finds missing events
 	}()
 	t.Cleanup(c.close)
 	return c
@@ -121,7 +121,7 @@ func (c *chaosGroupTest) client(options ...kgo.Opt) *kgo.Client {
 func (c *chaosGroupTest) close() {
 	for _, p := range c.members {
 		if p != nil {
-			p.cmd.Process.Kill() //nolint:errcheck // it may have ended
+			p.cmd.Process.Kill() // it may have ended
 			<-p.ended
 		}
 	}
@@ -151,7 +151,7 @@ func (c *chaosGroupTest) start(member int, skips bool) {
 	c.members[member] = p
 	go func() {
 		defer close(p.ended)
-		p.cmd.Wait() //nolint:errcheck // stop checks the exit code
+		p.cmd.Wait() // stop checks the exit code
 	}()
 }
 
@@ -173,7 +173,7 @@ func (c *chaosGroupTest) stop() {
 	c.t.Helper()
 	for _, p := range c.members {
 		if p != nil {
-			p.cmd.Process.Signal(syscall.SIGTERM) //nolint:errcheck // the exit code is checked below
+			p.cmd.Process.Signal(syscall.SIGTERM) // the exit code is checked below
 		}
 	}
 	for _, p := range c.members {
@@ -211,7 +211,7 @@ func (c *chaosGroupTest) remove(m chaosMember) {
 		}
 		leave := kmsg.NewPtrConsumerGroupHeartbeatRequest()
 		leave.Group, leave.MemberID, leave.MemberEpoch = chaosGroupID, member.MemberID, -1
-		leave.RequestWith(ctx, c.adminClient) //nolint:errcheck // then the session times out
+		leave.RequestWith(ctx, c.adminClient) // then the session times out
 	}
 }
 
@@ -227,7 +227,7 @@ func (c *chaosGroupTest) removeClassic(ctx context.Context, name string) {
 		leave := kmsg.NewPtrLeaveGroupRequest()
 		leave.Group = chaosGroupID
 		leave.Members = []kmsg.LeaveGroupRequestMember{{MemberID: member.MemberID}}
-		leave.RequestWith(ctx, c.adminClient) //nolint:errcheck // then the session times out
+		leave.RequestWith(ctx, c.adminClient) // then the session times out
 	}
 }
 

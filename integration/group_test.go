@@ -118,7 +118,7 @@ func (c *groupConsumer) read(ctx context.Context) {
 	for ctx.Err() == nil {
 		fetches := c.client.PollFetches(ctx)
 		records := fetches.Records()
-		c.client.CommitRecords(ctx, records...) //nolint:errcheck // another consumer reads the records again
+		c.client.CommitRecords(ctx, records...) // another consumer reads the records again
 		c.mu.Lock()
 		for _, r := range records {
 			c.keys = append(c.keys, string(r.Key))

@@ -45,13 +45,13 @@ type hostileClient struct {
 
 var hostileClients = []hostileClient{
 	{"announces 100 MB and sends nothing", func(conn net.Conn, _ *rand.Rand) {
-		conn.Write([]byte{0x06, 0x40, 0, 0, 0, 0, 0, 9}) //nolint:errcheck // the broker may close the connection
-		io.Copy(io.Discard, conn)                        //nolint:errcheck // until the broker closes the connection
+		conn.Write([]byte{0x06, 0x40, 0, 0, 0, 0, 0, 9}) // the broker may close the connection
+		io.Copy(io.Discard, conn)                        // until the broker closes the connection
 	}},
 	{"announces 90 MB and sends half", func(conn net.Conn, _ *rand.Rand) {
-		conn.Write([]byte{0x05, 0x5d, 0x4a, 0x80, 0, 0, 0, 9}) //nolint:errcheck // the broker may close the connection
-		conn.Write(halfFrame)                                  //nolint:errcheck // the broker may close the connection
-		io.Copy(io.Discard, conn)                              //nolint:errcheck // until the broker closes the connection
+		conn.Write([]byte{0x05, 0x5d, 0x4a, 0x80, 0, 0, 0, 9}) // the broker may close the connection
+		conn.Write(halfFrame)                                  // the broker may close the connection
+		io.Copy(io.Discard, conn)                              // until the broker closes the connection
 	}},
 	{"sends byte by byte", func(conn net.Conn, _ *rand.Rand) {
 		writeSlowly(conn, request(kmsg.NewPtrMetadataRequest(), 9), 100*time.Millisecond)
@@ -102,7 +102,7 @@ var halfFrame = make([]byte, 45<<20)
 // repeat sends a request until the connection is closed. It may read the responses.
 func repeat(conn net.Conn, frame []byte, read bool) {
 	if read {
-		go io.Copy(io.Discard, conn) //nolint:errcheck // ends with the connection
+		go io.Copy(io.Discard, conn) // ends with the connection
 	}
 	for {
 		if _, err := conn.Write(frame); err != nil {

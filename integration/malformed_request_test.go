@@ -117,7 +117,7 @@ func (tt malformedRequest) test(t *testing.T) {
 
 func writeSlowly(conn net.Conn, raw []byte, pause time.Duration) {
 	if pause == 0 {
-		conn.Write(raw) //nolint:errcheck // the broker may close before it has read all
+		conn.Write(raw) // the broker may close before it has read all
 		return
 	}
 	for i := range raw {

@@ -80,7 +80,7 @@ func largeRecords(seed uint64) []*kgo.Record {
 			size = sizes.IntN(1 << 10)
 		}
 		value := make([]byte, size)
-		random.Read(value) //nolint:errcheck // never fails
+		random.Read(value) // never fails
 		all = append(all, &kgo.Record{Topic: "large", Key: []byte(key(i)), Value: value})
 	}
 	return all
@@ -156,7 +156,7 @@ func TestProduceResponseIsFlushed(t *testing.T) {
 				defer b.Close()
 				conn := connect(t, b)
 				defer conn.Close()
-				go conn.Write(append(produce[:len(produce):len(produce)], next...)) //nolint:errcheck // after an error readFrame fails
+				go conn.Write(append(produce[:len(produce):len(produce)], next...)) // after an error readFrame fails
 				began := time.Now()
 				if _, err := readFrame(conn); err != nil || time.Since(began) > time.Second {
 					t.Errorf("the first response came after %v: %v", time.Since(began), err)

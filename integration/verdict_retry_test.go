@@ -120,7 +120,7 @@ func (b *testBroker) writeInBackground(t *testing.T, client, orders, pace string
 				<-tick.C
 			}
 		}
-		kgoClient.Flush(context.Background()) //nolint:errcheck
+		kgoClient.Flush(context.Background())
 	}()
 	return done
 }
@@ -142,7 +142,7 @@ func (c lossyConn) Write(request []byte) (int, error) {
 func (c lossyConn) Read(response []byte) (int, error) {
 	n, err := c.Conn.Read(response)
 	if c.state.CompareAndSwap(1, 2) {
-		c.Conn.(*net.TCPConn).SetLinger(0) //nolint:errcheck // the end is then a reset, as by a client that has not read everything
+		c.Conn.(*net.TCPConn).SetLinger(0) // the end is then a reset, as by a client that has not read everything
 		return 0, io.ErrUnexpectedEOF
 	}
 	return n, err
@@ -177,7 +177,7 @@ func TestVerdictNetworkLosesResponse(t *testing.T) {
 				wrapConnections(func(conn net.Conn) net.Conn { return lossyConn{conn, &state} }),
 			})...)
 			for n := range 2 {
-				client.ProduceSync(commandtest.Context(t), kgo.KeyStringRecord(fmt.Sprint("o-", n), "order")) //nolint:errcheck // the log is checked below
+				client.ProduceSync(commandtest.Context(t), kgo.KeyStringRecord(fmt.Sprint("o-", n), "order")) // the log is checked below
 			}
 			client.Close()
 			b.checkLogAndVerdict(t, tt.log, tt.findings...)

@@ -29,7 +29,7 @@ func createDatabase(server, name, schema string) (u *url.URL, drop func(), err e
 		return nil, nil, err
 	}
 	u.Path = "/" + name
-	drop = func() { command("psql", "--quiet", server, "-c", "DROP DATABASE "+name) } //nolint:errcheck // the figures are printed anyway
+	drop = func() { command("psql", "--quiet", server, "-c", "DROP DATABASE "+name) } // the figures are printed anyway
 	if err := command("psql", "--quiet", "-v", "ON_ERROR_STOP=1", u.String(), "-f", schema); err != nil {
 		drop()
 		return nil, nil, err

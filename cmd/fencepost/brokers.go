@@ -81,6 +81,6 @@ func formatCluster(s kafkatest.ClusterStatus) string {
 		}
 		fmt.Fprintf(w, "%s-%d\t%s\treplicas %v, in sync %v\n", p.Topic, p.Partition, leader, p.Replicas, p.ISR)
 	}
-	w.Flush() //nolint:errcheck // a strings.Builder does not fail
+	w.Flush() // a strings.Builder does not fail
 	return b.String()
 }

@@ -31,7 +31,7 @@ func (f *expectFlag) Set(value string) error {
 func (f *expectFlag) setDefault(values []string) {
 	var file expectFlag
 	for _, value := range values {
-		file.Set(value) //nolint:errcheck // it does not fail
+		file.Set(value) // it does not fail
 	}
 	f.all = cmp.Or(f.all, file.all)
 	if len(f.outputs) == 0 {

@@ -65,7 +65,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	case errors.Is(err, context.Canceled) && ctx.Err() != nil:
 		return exitInterrupted
 	case cmd.Flags().Changed("ready"): // the program that started the broker reads only standard output
-		json.NewEncoder(stdout).Encode(map[string]string{"error": err.Error()}) //nolint:errcheck // there is no other way
+		json.NewEncoder(stdout).Encode(map[string]string{"error": err.Error()}) // there is no other way
 		return exitError
 	}
 	fmt.Fprintln(stderr, describe(err, cmd))

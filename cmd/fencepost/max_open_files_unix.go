@@ -13,5 +13,5 @@ func maxOpenFiles() int {
 	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit); err != nil {
 		return math.MaxInt
 	}
-	return int(min(uint64(limit.Cur), math.MaxInt32)) //nolint:unconvert // Cur is an int64 on some systems
+	return int(min(uint64(limit.Cur), math.MaxInt32)) // Cur is an int64 on some systems
 }

@@ -22,7 +22,7 @@ func (f *commonFlags) sources(o sweep.Options) spec.Sources {
 	if f.tls != tlsAuto {
 		s.Add("--tls", strings.Split(f.tls, ",")...)
 	}
-	s.AddWithImports("--upstream-config", f.upstreamConfig, func() { upstream.Read(f.upstreamConfig, f.upstream) }) //nolint:errcheck // the start of the broker reports it
+	s.AddWithImports("--upstream-config", f.upstreamConfig, func() { upstream.Read(f.upstreamConfig, f.upstream) }) // the start of the broker reports it
 	return s
 }
 
@@ -56,8 +56,8 @@ func (f *sweepFlags) clearReports() error {
 			return err
 		}
 		if info, err := os.Lstat(name); err == nil && info.Mode().IsRegular() {
-			os.Truncate(name, 0) //nolint:errcheck // it can be written
-			os.Remove(name)      //nolint:errcheck // the directory may be read-only
+			os.Truncate(name, 0) // it can be written
+			os.Remove(name)      // the directory may be read-only
 		}
 	}
 	return nil

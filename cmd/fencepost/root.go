@@ -176,7 +176,7 @@ func (s session) printSuiteSummary(b *kafkatest.Broker) {
 }
 
 func onEOF(r io.Reader, f func()) {
-	io.Copy(io.Discard, r) //nolint:errcheck // it ends in any case
+	io.Copy(io.Discard, r) // it ends in any case
 	f()
 }
 

@@ -30,7 +30,7 @@ func TestSubcommandSuggestion(t *testing.T) {
 func TestSuggestionAfterErrorOfBroker(t *testing.T) {
 	api := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		w.WriteHeader(http.StatusConflict)
-		io.WriteString(w, `{"error": "broker 2 is down"}`) //nolint:errcheck // the test fails then
+		io.WriteString(w, `{"error": "broker 2 is down"}`) // the test fails then
 	}))
 	defer api.Close()
 	for args, want := range map[string]string{

@@ -45,7 +45,7 @@ func TestMain(m *testing.M) {
 		os.Exit(m.Run())
 	}
 	if stop := os.Getenv(stopAddress); stop != "" && os.Getenv("FENCEPOST_CELL") == "produce/before/disconnect/each" {
-		net.Dial("tcp", stop)   //nolint:errcheck // the test waits for it
+		net.Dial("tcp", stop)   // the test waits for it
 		<-time.After(time.Hour) // without a timer, Go would end the program as deadlocked
 	}
 	options := []kgo.Opt{
@@ -82,7 +82,7 @@ func TestSweepInterrupted(t *testing.T) {
 	t.Setenv(stopAddress, l.Addr().String())
 	ctx, interrupt := context.WithCancel(t.Context())
 	go func() {
-		l.Accept() //nolint:errcheck // the test ends
+		l.Accept() // the test ends
 		interrupt()
 	}()
 	var stdout, stderr bytes.Buffer

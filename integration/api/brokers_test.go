@@ -390,7 +390,7 @@ func TestVerdictAfterCrashes(t *testing.T) {
 		cl := newClient(t, b, kgo.DisableIdempotentWrite(), kgo.MaxProduceRequestsInflightPerBroker(4))
 		writeOrders(t, cl, records, func(i int) {
 			if i%40 == 20 {
-				b.CrashBroker(1+i/40%brokers, kafkatest.Crash{Down: time.Millisecond}) //nolint:errcheck // it may still be down
+				b.CrashBroker(1+i/40%brokers, kafkatest.Crash{Down: time.Millisecond}) // it may still be down
 			}
 		})
 		cl.Close()

@@ -96,7 +96,7 @@ func closeWithin(t *testing.T, options []kafkatest.Option, sent []byte, reads bo
 		t.Fatal(err)
 	}
 	if reads {
-		go io.Copy(io.Discard, c) //nolint:errcheck // ends with the connection
+		go io.Copy(io.Discard, c) // ends with the connection
 	}
 	synctest.Wait()
 	start := time.Now()

@@ -43,7 +43,7 @@ func TestDataDirDeleted(t *testing.T) {
 		if err := os.RemoveAll(dir); err != nil {
 			t.Skip("this system does not delete open files")
 		}
-		io.Copy(io.Discard, conn) //nolint:errcheck // it waits for the crash
+		io.Copy(io.Discard, conn) // it waits for the crash
 		if _, err := b.Dial(t.Context(), "tcp", b.Addr()); err == nil {
 			t.Error("the broker still accepts connections")
 		}

@@ -26,7 +26,7 @@ const parallelTests = "6"
 
 func TestMain(m *testing.M) {
 	wire.OverwriteRequests.Store(true)
-	flag.Set("test.parallel", parallelTests) //nolint:errcheck // flag.Parse may change it
+	flag.Set("test.parallel", parallelTests) // flag.Parse may change it
 	goleak.VerifyTestMain(m)
 }
 

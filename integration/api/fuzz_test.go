@@ -69,8 +69,8 @@ func runFuzzed(t *testing.T, options ...kafkatest.Option) func(sent []byte) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		go io.Copy(io.Discard, c) //nolint:errcheck // ends with the connection
-		c.Write(sent)             //nolint:errcheck // the broker may close before it has read all
+		go io.Copy(io.Discard, c) // ends with the connection
+		c.Write(sent)             // the broker may close before it has read all
 		synctest.Wait()
 		c.Close()
 		b.Close()

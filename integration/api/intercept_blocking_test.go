@@ -70,7 +70,7 @@ func TestInterceptContext(t *testing.T) {
 				b.Intercept(passOn)
 				b.Intercept(func(ctx context.Context, call *kafkatest.Call) (kmsg.Response, error) {
 					if afterNext {
-						call.Next() //nolint:errcheck // only the wait matters
+						call.Next() // only the wait matters
 					}
 					contexts <- ctx
 					<-ctx.Done()

@@ -243,7 +243,7 @@ func TestInterceptNoResponse(t *testing.T) {
 				c := b.connect()
 				c.send(rawProduce(-1, fixture.Values("a")), rawProduce(-1, fixture.Values("b")))
 				var isDone atomic.Bool
-				go func() { c.Read(make([]byte, 1)); isDone.Store(true) }() //nolint:errcheck // any result is wrong
+				go func() { c.Read(make([]byte, 1)); isDone.Store(true) }() // any result is wrong
 				if synctest.Wait(); isDone.Load() {
 					t.Error("the client got a response, or its connection was closed")
 				}
@@ -281,7 +281,7 @@ func TestInterceptFaults(t *testing.T) {
 	inEachMode(t, "a disconnect that is not passed on", func(t *testing.T, b intercepted) {
 		noError(t, b.Fault("disconnect after produce"))
 		b.onProduce(func(call *kafkatest.Call) (kmsg.Response, error) {
-			call.Next() //nolint:errcheck // the case under test
+			call.Next() // the case under test
 			return produceResult(0), nil
 		})
 		produce(t, b.client(acks1...), 0, 2)

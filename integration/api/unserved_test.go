@@ -20,7 +20,7 @@ func TestUnservedInReport(t *testing.T) {
 	if _, err := conn.Write(kmsg.NewRequestFormatter().AppendRequest(nil, kmsg.NewPtrUpdateFeaturesRequest(), 1)); err != nil {
 		t.Fatal(err)
 	}
-	io.Copy(io.Discard, conn) //nolint:errcheck // until the broker closes it
+	io.Copy(io.Discard, conn) // until the broker closes it
 	for _, named := range []bool{true, false} {
 		v, err := b.Verdict(t.Context())
 		if err != nil || strings.Contains(v.String(), "note: a client sent UpdateFeatures, which is not served") != named {

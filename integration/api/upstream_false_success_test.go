@@ -63,7 +63,7 @@ func hideOffsets(client, broker net.Conn, store bool) {
 		isProduce := request[0] == 0 && request[1] == byte(kmsg.Produce)
 		var response []byte
 		if !isProduce || store {
-			broker.Write(append(binary.BigEndian.AppendUint32(nil, uint32(len(request))), request...)) //nolint:errcheck // then reading fails, too
+			broker.Write(append(binary.BigEndian.AppendUint32(nil, uint32(len(request))), request...)) // then reading fails, too
 			if response, err = readFrame(broker); err != nil {
 				return
 			}

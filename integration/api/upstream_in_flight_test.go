@@ -78,7 +78,7 @@ func collectProduce(l net.Listener, broker string, several int32) {
 		}
 		go func() {
 			defer client.Close()
-			io.Copy(client, server) //nolint:errcheck // one side has closed the connection
+			io.Copy(client, server) // one side has closed the connection
 		}()
 		go func() {
 			defer server.Close()
@@ -96,7 +96,7 @@ func collectProduce(l net.Listener, broker string, several int32) {
 				if held = append(held, frame...); isProduce && produced.Add(1) < several {
 					continue
 				}
-				server.Write(held) //nolint:errcheck // the client gets no response, and the test fails
+				server.Write(held) // the client gets no response, and the test fails
 				held = nil
 			}
 		}()

@@ -137,7 +137,7 @@ func listBrokers(c net.Conn, ids ...int32) {
 		case *kmsg.FindCoordinatorResponse:
 			r.Coordinators = []kmsg.FindCoordinatorResponseCoordinator{{NodeID: ids[0] + 1, Host: "kafka", Port: 9092}}
 		}
-		c.Write(encodeResponse(frame, resp)) //nolint:errcheck // then reading fails, too
+		c.Write(encodeResponse(frame, resp)) // then reading fails, too
 	}
 }
 

@@ -39,7 +39,7 @@ func franzGo(args []string) int {
 	return 0
 }
 
-func printJSON(line any) { json.NewEncoder(os.Stdout).Encode(line) } //nolint:errcheck // the test has ended
+func printJSON(line any) { json.NewEncoder(os.Stdout).Encode(line) } // the test has ended
 
 // franzGoSecurity returns the options for TLS and SCRAM, none if the broker has neither.
 func franzGoSecurity() []kgo.Opt {
@@ -126,7 +126,7 @@ func franzGoConsume(topic, group string) error {
 	defer client.Close()
 	ctx, cancel := context.WithCancel(context.Background())
 	go func() {
-		io.Copy(io.Discard, os.Stdin) //nolint:errcheck // only the end of the input matters
+		io.Copy(io.Discard, os.Stdin) // only the end of the input matters
 		cancel()
 	}()
 	for ctx.Err() == nil {
@@ -166,7 +166,7 @@ func franzGoAdmin(topic string) error {
 
 // franzGoVersion is the version that go.mod asks for.
 func franzGoVersion() string {
-	text, _ := os.ReadFile("../../go.mod") //nolint:errcheck // no version is found then
+	text, _ := os.ReadFile("../../go.mod") // no version is found then
 	_, rest, _ := strings.Cut(string(text), "github.com/twmb/franz-go v")
 	version, _, _ := strings.Cut(rest, "\n")
 	return version

@@ -80,8 +80,8 @@ func newGroupTopic(t *testing.T, addr, topic string) *groupTopic {
 	t.Cleanup(func() {
 		ctx, cancel := context.WithTimeout(context.Background(), shutdownTimeout)
 		defer cancel()
-		admin.DeleteGroups(ctx, topic) //nolint:errcheck // a shared broker may keep them
-		admin.DeleteTopics(ctx, topic) //nolint:errcheck
+		admin.DeleteGroups(ctx, topic) // a shared broker may keep them
+		admin.DeleteTopics(ctx, topic)
 	})
 	return &groupTopic{topic: topic, client: client, read: map[string]bool{}}
 }

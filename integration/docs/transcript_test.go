@@ -288,7 +288,7 @@ func (s *transcript) serve(t *testing.T, text, want string) string {
 		t.Fatal(err)
 	}
 	go func() {
-		v.cmd.Wait() //nolint:errcheck // ProcessState has the exit code
+		v.cmd.Wait() // ProcessState has the exit code
 		close(v.ended)
 	}()
 	s.server = v
@@ -350,7 +350,7 @@ func (v *server) rest() string {
 // stop stops the broker and returns its last output.
 func (v *server) stop() string {
 	v.stopping.Do(func() {
-		v.cmd.Process.Signal(syscall.SIGTERM) //nolint:errcheck // it may have ended
+		v.cmd.Process.Signal(syscall.SIGTERM) // it may have ended
 		<-v.ended
 	})
 	return v.rest()

@@ -207,7 +207,7 @@ func withoutHorizons(batches []byte) []byte {
 		var h kmsg.RecordBatch
 		if h.ReadFrom(raw) == nil && h.Attributes&deleteHorizonBit != 0 {
 			h.Records = nil
-			recordbatch.Each(raw, len(raw), func(r recordbatch.Record) error { //nolint:errcheck // the comparison shows missing records
+			recordbatch.Each(raw, len(raw), func(r recordbatch.Record) error { // the comparison shows missing records
 				h.Records = batch{}.appendRecord(h.Records, 0, kmsg.Record{
 					TimestampDelta64: r.Timestamp - h.MaxTimestamp, OffsetDelta: int32(r.Offset - h.FirstOffset), Key: r.Key, Value: r.Value,
 				})

@@ -74,7 +74,7 @@ func sized(b []byte) []byte {
 
 // read reads the next frame.
 func (c *conn) read(wait time.Duration) ([]byte, error) {
-	c.SetReadDeadline(time.Now().Add(wait)) //nolint:errcheck // a connection of TCP has deadlines
+	c.SetReadDeadline(time.Now().Add(wait)) // a connection of TCP has deadlines
 	var size [4]byte
 	if _, err := io.ReadFull(c.r, size[:]); err != nil {
 		return nil, connectionError(err)
@@ -98,8 +98,8 @@ func connectionError(err error) error {
 // write ignores errors. If the broker has closed the connection, reading the response
 // fails.
 func (c *conn) write(b []byte) {
-	c.SetWriteDeadline(time.Now().Add(responseTimeout)) //nolint:errcheck // a connection of TCP has deadlines
-	c.Write(b)                                          //nolint:errcheck // see above
+	c.SetWriteDeadline(time.Now().Add(responseTimeout)) // a connection of TCP has deadlines
+	c.Write(b)                                          // see above
 }
 
 // ask sends a request and reads its response.

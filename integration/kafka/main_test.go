@@ -54,7 +54,7 @@ const parallelScripts = "8"
 
 func TestMain(m *testing.M) {
 	wire.OverwriteRequests.Store(true)
-	flag.Set("test.parallel", parallelScripts) //nolint:errcheck // flag.Parse may change it
+	flag.Set("test.parallel", parallelScripts) // flag.Parse may change it
 	flag.Parse()
 	code := m.Run()
 	stopKafka()

@@ -58,7 +58,7 @@ func (s *scriptState) send(c *conn, req kmsg.Request, h requestHeader) error {
 func (c *conn) receivesNothing(d time.Duration) bool {
 	const parts = 25
 	for range parts {
-		c.SetReadDeadline(time.Now().Add(d / parts)) //nolint:errcheck // a connection of TCP has deadlines
+		c.SetReadDeadline(time.Now().Add(d / parts)) // a connection of TCP has deadlines
 		if _, err := c.r.Peek(1); !errors.Is(err, os.ErrDeadlineExceeded) {
 			return false
 		}

@@ -83,7 +83,7 @@ func (s *scriptState) end() {
 		r.TopicNames = append(r.TopicNames, s.name(alias))
 	}
 	if len(r.TopicNames) > 0 {
-		s.ask(r) //nolint:errcheck // it may have been deleted
+		s.ask(r) // it may have been deleted
 	}
 	for _, c := range s.conns {
 		c.Close()

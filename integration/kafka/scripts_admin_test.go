@@ -97,7 +97,7 @@ func alterQuotas(version int16, entity string, changes ...string) step {
 	for _, change := range changes {
 		key, value, sets := strings.Cut(change, "=")
 		op := kmsg.AlterClientQuotasRequestEntryOp{Key: key, Remove: !sets}
-		fmt.Sscan(value, &op.Value) //nolint:errcheck // there is none to remove a key
+		fmt.Sscan(value, &op.Value) // there is none to remove a key
 		e.Ops = append(e.Ops, op)
 	}
 	return plain(version, fmt.Sprintf("%q %v", entity, changes), &kmsg.AlterClientQuotasRequest{Entries: []kmsg.AlterClientQuotasRequestEntry{e}})
@@ -251,7 +251,7 @@ func timedGroupRecords(group string, n int) step {
 }
 
 func (c *commitRecords) add(batch []byte, group string, partition int32) {
-	recordbatch.Each(batch, recordbatch.MaxDecompressed, func(r recordbatch.Record) error { //nolint:errcheck // the commits would be missing
+	recordbatch.Each(batch, recordbatch.MaxDecompressed, func(r recordbatch.Record) error { // the commits would be missing
 		var key kmsg.OffsetCommitKey
 		if key.ReadFrom(r.Key) != nil || key.Version > 1 || key.Group != group {
 			return nil
@@ -263,7 +263,7 @@ func (c *commitRecords) add(batch []byte, group string, partition int32) {
 		right := partition == max(hash, -hash)%50 || partition == hash&0x7fffffff%50 // see coordinatorKey.partition in internal/broker
 		record := commitRecord{Of: fmt.Sprintf("%s-%d, key version %d, right partition %v", key.Topic, key.Partition, key.Version, right), Tombstone: r.Value == nil}
 		if r.Value != nil {
-			record.Value.ReadFrom(r.Value) //nolint:errcheck // the comparison shows missing fields
+			record.Value.ReadFrom(r.Value) // the comparison shows missing fields
 		}
 		c.Commits = append(c.Commits, record)
 		return nil

@@ -62,8 +62,8 @@ func stopKafka() {
 	if startedKafka.cmd == nil || startedKafka.cmd.Process == nil {
 		return
 	}
-	startedKafka.cmd.Process.Signal(syscall.SIGTERM) //nolint:errcheck // it may have ended by itself
-	startedKafka.cmd.Wait()                          //nolint:errcheck // SIGTERM ends it
+	startedKafka.cmd.Process.Signal(syscall.SIGTERM) // it may have ended by itself
+	startedKafka.cmd.Wait()                          // SIGTERM ends it
 	os.RemoveAll(filepath.Dir(startedKafka.cmd.Args[1]))
 }
 

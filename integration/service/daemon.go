@@ -51,7 +51,7 @@ func daemon() {
 			cmd.Env = r.Env
 			check(cmd.Start())
 			fmt.Fprintln(conn, cmd.Process.Pid)
-			cmd.Wait() //nolint:errcheck // the client only learns that it has ended
+			cmd.Wait() // the client only learns that it has ended
 		})
 	}
 }
@@ -65,5 +65,5 @@ func daemonClient() {
 	_, err = fmt.Fscanln(conn, &pid)
 	check(err)
 	check(os.WriteFile(filepath.Join(dir, "pid-"+os.Getenv("FENCEPOST_INSTANCE")), []byte(strconv.Itoa(pid)), 0o600))
-	io.Copy(io.Discard, conn) //nolint:errcheck // it ends with the service
+	io.Copy(io.Discard, conn) // it ends with the service
 }

@@ -72,7 +72,7 @@ func noisy() {
 	check(err)
 	_, err = broker.Write(kmsg.NewRequestFormatter().AppendRequest(nil, &kmsg.CreateTopicsRequest{Version: 0}, 1))
 	check(err)
-	io.Copy(io.Discard, broker) //nolint:errcheck // the broker closes the connection
+	io.Copy(io.Discard, broker) // the broker closes the connection
 	cache, err := net.Dial("tcp", os.Getenv("CACHE"))
 	check(err)
 	defer cache.Close()

@@ -145,7 +145,7 @@ func startStub(t *testing.T) (address, call string, calls *atomic.Int32) {
 	}
 	calls = new(atomic.Int32)
 	server := &http.Server{Handler: http.HandlerFunc(func(http.ResponseWriter, *http.Request) { calls.Add(1) })}
-	go server.Serve(l) //nolint:errcheck // it ends with the test
+	go server.Serve(l) // it ends with the test
 	t.Cleanup(func() { server.Close() })
 	address = l.Addr().String()
 	return address, `(exec 3<>/dev/tcp/` + strings.Replace(address, ":", "/", 1) + ` && printf 'GET / HTTP/1.0\r\n\r\n' >&3 && read -r <&3)`, calls
@@ -442,7 +442,7 @@ func TestConfineInit(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer l.Close()
-		go http.Serve(l, http.NotFoundHandler()) //nolint:errcheck // it ends with the test
+		go http.Serve(l, http.NotFoundHandler()) // it ends with the test
 		output, _ := inProject(t, dir, "init", "--", "sh", "-c", "redis-cli -s log.sock ping; redis-cli -s cache.sock -a '"+servertest.Password+"' incr starts")
 		wantMatches(t, output, refused+`/\S+/cache.sock, probably Redis`, refused+`/\S+/log.sock, .*--may-connect /`)
 		if strings.Contains(output, "Protocol error") {

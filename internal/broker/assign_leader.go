@@ -51,7 +51,7 @@ func (b *Broker) MoveAllCoordinators() {
 	for _, topic := range []string{consumerOffsets, transactionState} {
 		b.coordinatorOf(coordinatorKey{topic: topic}) // creates the topic
 		for number := range int32(internalPartitions) {
-			b.MoveLeader(topic, number, cluster.NextReplica) //nolint:errcheck // without another replica, the coordinator stays
+			b.MoveLeader(topic, number, cluster.NextReplica) // without another replica, the coordinator stays
 		}
 	}
 }

@@ -34,7 +34,7 @@ func benchmarkProduce(b *testing.B, batch []byte, records, inFlight int) {
 	if err != nil {
 		b.Fatal(err)
 	}
-	go broker.server.Serve(l, wire.AdvertisedAddr{Node: 1}) //nolint:errcheck // ends with the server
+	go broker.server.Serve(l, wire.AdvertisedAddr{Node: 1}) // ends with the server
 	conn, err := net.Dial("tcp", l.Addr().String())
 	if err != nil {
 		b.Fatal(err)

@@ -38,7 +38,7 @@ func (k coordinatorKey) partition() int32 {
 func (b *Broker) coordinatorOf(k coordinatorKey) int32 {
 	t := b.topicByName(k.topic)
 	if t == nil {
-		b.createTopic(autoCreateSpec(k.topic), false) //nolint:errcheck // another request may have created it
+		b.createTopic(autoCreateSpec(k.topic), false) // another request may have created it
 		t = b.topicByName(k.topic)
 	}
 	if p := t.partition(k.partition()); p != nil {

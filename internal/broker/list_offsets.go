@@ -168,7 +168,7 @@ func (p *partition) findTimestamp(timestamp int64) (ts, offset int64, ok bool) {
 // start or higher. offset is -1 if there is none; next is the offset after the batch.
 func findInBatch(batch []byte, timestamp, start int64) (ts, offset, next int64) {
 	ts, offset = -1, -1
-	recordbatch.Scan(batch, recordbatch.MaxDecompressed, func(r recordbatch.Record) error { //nolint:errcheck // the batch was valid when it was written
+	recordbatch.Scan(batch, recordbatch.MaxDecompressed, func(r recordbatch.Record) error { // the batch was valid when it was written
 		if offset < 0 && r.Timestamp >= timestamp && r.Offset >= start {
 			ts, offset = r.Timestamp, r.Offset
 		}

@@ -124,7 +124,7 @@ func (b *Broker) metadataByName(name string, create bool, alive cluster.Set) kms
 	if config.TopicNameProblem(name) != "" {
 		resp.ErrorCode = kerr.InvalidTopicException.Code
 	} else if create && b.options.AutoCreate && name != clusterMetadata {
-		b.createTopic(autoCreateSpec(name), false) //nolint:errcheck // without the topic the next request gets the same error
+		b.createTopic(autoCreateSpec(name), false) // without the topic the next request gets the same error
 	}
 	return resp
 }

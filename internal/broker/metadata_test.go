@@ -50,7 +50,7 @@ func TestMetadataAddress(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	go b.server.Serve(l, wire.AdvertisedAddr{Node: 1}) //nolint:errcheck // ends with the server
+	go b.server.Serve(l, wire.AdvertisedAddr{Node: 1}) // ends with the server
 	c = b.connect()
 	if c.conn, err = net.Dial("tcp", l.Addr().String()); err != nil {
 		t.Fatal(err)

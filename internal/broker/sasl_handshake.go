@@ -24,7 +24,7 @@ func (b *Broker) saslHandshake(c *wire.Conn, r *kmsg.SASLHandshakeRequest) wire.
 	if c.SASL != nil {
 		err = c.SASL.Handshake(r.Mechanism, r.Version, time.Now())
 	}
-	if err == kerr.IllegalSaslState { //nolint:errorlint // it is not wrapped
+	if err == kerr.IllegalSaslState { // it is not wrapped
 		return respond(wire.ErrorResponse(r, err.Code, ""))
 	}
 	resp := r.ResponseKind().(*kmsg.SASLHandshakeResponse)

@@ -45,7 +45,7 @@ func (d *Dir) Replace(snapshot func(write func(head, body []byte)) error) (size 
 		return 0, err
 	}
 	if folder, err := os.Open(d.path); err == nil {
-		folder.Sync() //nolint:errcheck // some file systems cannot
+		folder.Sync() // some file systems cannot
 		folder.Close()
 	}
 	d.mu.Lock()
@@ -65,7 +65,7 @@ func writeSnapshot(name string, snapshot func(write func(head, body []byte)) err
 	w := bufio.NewWriterSize(f, 4*bufferSize)
 	put := func(parts ...[]byte) {
 		for _, part := range parts {
-			w.Write(part) //nolint:errcheck // Flush returns it
+			w.Write(part) // Flush returns it
 			size += int64(len(part))
 		}
 	}

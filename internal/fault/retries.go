@@ -35,7 +35,7 @@ func hashRecords(b *wire.Batch) (hashes []uint64, size int64) {
 		return nil, 0
 	}
 	topic := maphash.String(recordSeed, b.Topic)
-	recordbatch.Scan(b.Raw, recordbatch.MaxDecompressed, func(r recordbatch.Record) error { //nolint:errcheck // the broker rejects such a batch
+	recordbatch.Scan(b.Raw, recordbatch.MaxDecompressed, func(r recordbatch.Record) error { // the broker rejects such a batch
 		size += int64(len(r.Key) + len(r.Value))
 		if len(hashes) < maxUnacknowledged {
 			hashes = append(hashes, maphash.Comparable(recordSeed, [3]uint64{topic, maphash.Bytes(recordSeed, r.Key), maphash.Bytes(recordSeed, r.Value)}))

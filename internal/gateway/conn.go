@@ -117,7 +117,7 @@ func (c *conn) close() {
 	case c.acks0:
 		end = time.Now().Add(acks0Time)
 	}
-	c.upstream.SetDeadline(end) //nolint:errcheck // it may be closed
+	c.upstream.SetDeadline(end) // it may be closed
 }
 
 // endRequests closes the connection, and waits for its end. If the client is gone and wanted no acknowledgements, its last requests are
@@ -257,7 +257,7 @@ func (c *conn) setReadDeadline(t time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if !c.closing {
-		c.upstream.SetReadDeadline(t) //nolint:errcheck // a broken connection fails at the next read
+		c.upstream.SetReadDeadline(t) // a broken connection fails at the next read
 	}
 }
 

@@ -83,7 +83,7 @@ func connect(t *testing.T, requests ...kmsg.Request) (client, toBroker net.Conn,
 	g.sent.partitions = map[wire.TopicPartition]*partition{}
 	s := wire.NewServer(g, func([16]byte) string { return "" }, zap.NewNop())
 	s.MayPipeline = func(int16, int32, string) bool { return true }
-	go s.Serve(port, wire.AdvertisedAddr{Node: 1}) //nolint:errcheck // ends with the test
+	go s.Serve(port, wire.AdvertisedAddr{Node: 1}) // ends with the test
 	t.Cleanup(func() { s.Shutdown(t.Context()) })
 
 	client, err := net.Dial("tcp", port.Addr().String())
@@ -145,7 +145,7 @@ func TestClientLeavesHangingBroker(t *testing.T) {
 	produce := kmsg.NewPtrProduceRequest()
 	produce.Version, produce.Acks = 9, -1
 	conn, _ := leaveHangingBroker(t, slices.Repeat([]kmsg.Request{produce}, 300)...) // more than the gateway reads before there is a response
-	conn.SetReadDeadline(time.Now().Add(10 * time.Second))                           //nolint:errcheck // then the read fails
+	conn.SetReadDeadline(time.Now().Add(10 * time.Second))                           // then the read fails
 	if _, err := io.Copy(io.Discard, conn); err != nil {
 		t.Errorf("the connection to the broker is still open: %v", err)
 	}
@@ -153,7 +153,7 @@ func TestClientLeavesHangingBroker(t *testing.T) {
 
 func TestClientLeavesDuringEndTxn(t *testing.T) {
 	conn, _ := leaveHangingBroker(t, kmsg.NewPtrEndTxnRequest())
-	conn.SetReadDeadline(time.Now().Add(lastResponseTime + 100*time.Millisecond)) //nolint:errcheck // then the read fails
+	conn.SetReadDeadline(time.Now().Add(lastResponseTime + 100*time.Millisecond)) // then the read fails
 	if _, err := io.Copy(io.Discard, conn); !errors.Is(err, os.ErrDeadlineExceeded) {
 		t.Errorf("the connection has ended before the response (%v)", err)
 	}
@@ -179,7 +179,7 @@ func TestClientLeavesDuringFetch(t *testing.T) {
 	if _, err := broker.Write(append(binary.BigEndian.AppendUint32(nil, uint32(len(body))), body...)); err != nil {
 		t.Fatal(err)
 	}
-	broker.SetReadDeadline(time.Now().Add(acks0Time / 2)) //nolint:errcheck // then the read fails
+	broker.SetReadDeadline(time.Now().Add(acks0Time / 2)) // then the read fails
 	if _, err := io.Copy(io.Discard, broker); err != nil {
 		t.Errorf("the connection to the broker is still open: %v", err)
 	}

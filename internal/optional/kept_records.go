@@ -56,7 +56,7 @@ func (su *suite) renewRulesLocked(isAlone bool) error {
 	su.recordRulesLocked()
 	for _, status := range faults.Status() {
 		if rule := status.Rule.String(); su.sources[rule] == fromFlags {
-			faults.Remove(rule) //nolint:errcheck // a test may have removed it meanwhile
+			faults.Remove(rule) // a test may have removed it meanwhile
 		}
 	}
 	own := faults.OwnStatus()

@@ -117,7 +117,7 @@ func (ts *testSeries) startInSweep(ctx context.Context, memory *broker.Broker, w
 		if rule := f.Rule.String(); first {
 			ts.sweepRules[rule] = true
 		} else if !ts.sweepRules[rule] {
-			ts.server.Faults.Remove(rule) //nolint:errcheck // a test may have removed it meanwhile
+			ts.server.Faults.Remove(rule) // a test may have removed it meanwhile
 		}
 	}
 	if err := ts.server.Journal.BeforeTrim(ctx); err != nil {
@@ -150,7 +150,7 @@ func (ts *testSeries) endTest(ctx context.Context) {
 	ts.suite.recordRules()
 	ts.server.Faults.Clear()
 	for _, id := range ts.server.Backend.Nodes() {
-		ts.server.Host.StartBroker(int(id)) //nolint:errcheck // most are running
+		ts.server.Host.StartBroker(int(id)) // most are running
 	}
 	ts.server.Journal.AwaitInFlight(ctx)
 }

@@ -24,7 +24,7 @@ func serve(s *web.Server, l net.Listener, log *zap.Logger) (stop func(context.Co
 			log.Error("HTTP listener failed", zap.Stringer("address", l.Addr()), zap.Error(err))
 		}
 	}()
-	return func(ctx context.Context) { s.Shutdown(ctx) } //nolint:errcheck // it closes the remaining connections
+	return func(ctx context.Context) { s.Shutdown(ctx) } // it closes the remaining connections
 }
 
 // passwordCheck returns the function that checks credentials, nil if clients need none.

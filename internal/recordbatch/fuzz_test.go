@@ -130,7 +130,7 @@ func FuzzEach(f *testing.F) {
 			before := bytes.Clone(set)
 			total := 0
 			cost := fixture.Allocated(func() {
-				Each(set, limit, func(r Record) error { //nolint:errcheck // any will do
+				Each(set, limit, func(r Record) error { // any will do
 					total += len(r.Key) + len(r.Value)
 					for _, h := range r.Headers {
 						total += len(h.Key) + len(h.Value)
@@ -170,7 +170,7 @@ func FuzzDecompress(f *testing.F) {
 	f.Add(int16(codecZstd), zstdStream(plain))
 	f.Fuzz(func(t *testing.T, codec int16, compressed []byte) {
 		cost := fixture.Allocated(func() {
-			withDecompressed(codec&codecBits, compressed, limit, true, func(out []byte) error { //nolint:errcheck // any will do
+			withDecompressed(codec&codecBits, compressed, limit, true, func(out []byte) error { // any will do
 				if len(out) > limit {
 					t.Errorf("%d bytes were decompressed from %d, want at most %d", len(out), len(compressed), limit)
 				}

@@ -119,7 +119,7 @@ func TestScanPanic(t *testing.T) {
 	for range 2 * cap(decompressPools[0].shared) {
 		func() {
 			defer func() { _ = recover() }()
-			Scan(raw, 1<<20, func(Record) error { panic("no") }) //nolint:errcheck // it panics
+			Scan(raw, 1<<20, func(Record) error { panic("no") }) // it panics
 		}()
 	}
 	if err := Scan(raw, 1<<20, func(Record) error { return nil }); err != nil { // blocks if no buffer is left

@@ -24,7 +24,7 @@ func NewTxnMarker(producerID int64, epoch int16, commit bool, timestamp int64) B
 
 // IsCommit reports whether a control batch commits a transaction.
 func IsCommit(raw []byte) (commit bool) {
-	Each(raw, MaxDecompressed, func(r Record) error { //nolint:errcheck // another batch does not
+	Each(raw, MaxDecompressed, func(r Record) error { // another batch does not
 		var key kmsg.ControlRecordKey
 		commit = key.ReadFrom(r.Key) == nil && key.Type == kmsg.ControlRecordKeyTypeCommit
 		return nil

@@ -50,6 +50,6 @@ func (l *lookahead[T]) keep(c calibrator) {
 func (l *lookahead[T]) end() {
 	if l != nil {
 		l.stop()
-		l.task.Wait() //nolint:errcheck // the runner has seen it
+		l.task.Wait() // the runner has seen it
 	}
 }

@@ -42,5 +42,5 @@ func (e *Error) write(w http.ResponseWriter) {
 		w.Header().Set("Connection", "close") // there are too many connections
 	}
 	e.Text = e.Error()
-	writeJSON(w, e.Status, e) //nolint:errcheck // the client closed the connection
+	writeJSON(w, e.Status, e) // the client closed the connection
 }

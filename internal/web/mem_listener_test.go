@@ -51,7 +51,7 @@ func (h *harness) serve() *memListener {
 	done := make(chan error, 1)
 	go func() { done <- h.server.Serve(l) }()
 	h.t.Cleanup(func() {
-		h.server.Shutdown(h.t.Context()) //nolint:errcheck // the context has ended, so it closes all connections
+		h.server.Shutdown(h.t.Context()) // the context has ended, so it closes all connections
 		if err := <-done; err != http.ErrServerClosed {
 			h.t.Errorf("Serve returned %v", err)
 		}

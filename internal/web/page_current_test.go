@@ -47,7 +47,7 @@ func (p *page) sendPipelined(values ...string) {
 	p.t.Cleanup(func() { conn.Close() })
 	_, err = conn.Write(frames)
 	p.check(err)
-	conn.Read(make([]byte, 1)) //nolint:errcheck // a fault may close it
+	conn.Read(make([]byte, 1)) // a fault may close it
 }
 
 func testNeverHandled(p *page) {

@@ -116,7 +116,7 @@ func testHiddenTabs(t *testing.T, b *browser) {
 		return location.href`)
 	func() {
 		for range 6 { // a browser opens six connections to a server
-			defer b.openTab(url)() //nolint:revive // all stay open until the batch is written
+			defer b.openTab(url)() // all stay open until the batch is written
 			b.await(isLive)
 		}
 		h.produceNonidempotent(1)
@@ -149,7 +149,7 @@ func testServerHangs(t *testing.T, b *browser) {
 		}
 		h.server.handler.ServeHTTP(w, r)
 	}))
-	t.Cleanup(func() { h.server.Shutdown(t.Context()) }) //nolint:errcheck // only event streams are open
+	t.Cleanup(func() { h.server.Shutdown(t.Context()) }) // only event streams are open
 	hangs.Store(true)
 	b.await(banner + `.startsWith("The broker does not respond.")`)
 	h.produceNonidempotent(1)

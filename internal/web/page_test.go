@@ -56,7 +56,7 @@ func TestPage(t *testing.T) {
 func (b *browser) visit(t *testing.T) *harness {
 	h := newHarness(t)
 	b.visitServer(t, h.server.handler)
-	t.Cleanup(func() { h.server.Shutdown(t.Context()) }) //nolint:errcheck // only event streams are open
+	t.Cleanup(func() { h.server.Shutdown(t.Context()) }) // only event streams are open
 	return h
 }
 
@@ -266,7 +266,7 @@ func testPictureWithoutEvents(t *testing.T, b *browser) {
 	h.produce(batch{topic: "orders", records: 30}) // another batch without a fault, so its event is routine
 	h.produceNonidempotent(1)
 	b.visitServer(t, h.server.handler)
-	t.Cleanup(func() { h.server.Shutdown(t.Context()) }) //nolint:errcheck // only event streams are open
+	t.Cleanup(func() { h.server.Shutdown(t.Context()) }) // only event streams are open
 	b.await(pictureText("#open-topics") + `.includes("It appends the record at offset 29.")`)
 	b.await(pictureText("#open-topics") + `.includes("✗ Each record is stored twice.")`)
 	b.await(`!` + pictureText("#open-topics") + `.includes("This is broker")`)
@@ -486,12 +486,12 @@ func testRestart(t *testing.T, b *browser) {
 	first.produceNonidempotent(1)
 	b.await(headline + ` === "✓ audit is exactly once"`)
 	current.Store(nil)
-	first.server.Shutdown(t.Context()) //nolint:errcheck // only event streams are open
+	first.server.Shutdown(t.Context()) // only event streams are open
 	b.await(`document.getElementById("gone").innerText .startsWith("The broker does not respond. This is its last state.")`)
 	b.await(`document.title === "⚠ Disconnected – Fencepost"`)
 	b.await(headline + ` === "✓ audit is exactly once"`)
 	current.Store(second)
-	defer second.server.Shutdown(t.Context()) //nolint:errcheck // as above
+	defer second.server.Shutdown(t.Context()) // as above
 	b.await(isLive + ` && document.getElementById("gone").innerText === ""`)
 	b.await(`document.getElementById("seed").textContent === "7"`)
 	b.await(headline + ` === "Nothing was produced yet"`)

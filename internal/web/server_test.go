@@ -51,7 +51,7 @@ func TestTimeouts(t *testing.T) {
 				start := time.Now()
 				conn := l.dial()
 				go fmt.Fprint(conn, c.sent)
-				io.Copy(io.Discard, conn) //nolint:errcheck // it ends when the server closes the connection
+				io.Copy(io.Discard, conn) // it ends when the server closes the connection
 				if took := time.Since(start); took < c.want || took > c.want+linger {
 					t.Errorf("the connection was closed after %v, want %v", took, c.want)
 				}
@@ -85,7 +85,7 @@ func TestForeignHostOnLoopback(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			io.Copy(io.Discard, resp.Body) //nolint:errcheck // the server waits for it
+			io.Copy(io.Discard, resp.Body) // the server waits for it
 			if resp.StatusCode != want {
 				t.Errorf("host %s: got status %d, want %d", host, resp.StatusCode, want)
 			}

@@ -51,7 +51,7 @@ func (s *Server) stream(ctx context.Context, w http.ResponseWriter, q *eventsQue
 	st := &stream{query: *q, ctx: ctx, w: w, rc: http.NewResponseController(w), last: q.since}
 	// The deadline ends a write that is blocked.
 	defer context.AfterFunc(ctx, func() {
-		st.rc.SetWriteDeadline(time.Now()) //nolint:errcheck // test servers do not support it
+		st.rc.SetWriteDeadline(time.Now()) // test servers do not support it
 	})()
 	incoming := s.o.Journal.Subscribe(ctx)
 	stored := s.o.Journal.Events()
@@ -135,7 +135,7 @@ func (st *stream) reset() {
 
 // flush sends the buffer.
 func (st *stream) flush() error {
-	st.rc.SetWriteDeadline(time.Now().Add(streamTimeout)) //nolint:errcheck // test servers do not support it
+	st.rc.SetWriteDeadline(time.Now().Add(streamTimeout)) // test servers do not support it
 	if err := st.ctx.Err(); err != nil {
 		return err // ctx ended before the deadline was set
 	}

@@ -189,7 +189,7 @@ func (s *Server) finish(ctx context.Context, q verdict.Query) {
 // extendDeadline lets the response take longer by the time that the request waits.
 func extendDeadline(w http.ResponseWriter, wait time.Duration) {
 	if wait > 0 {
-		http.NewResponseController(w).SetWriteDeadline(time.Now().Add(wait + writeTimeout)) //nolint:errcheck // test servers do not support it
+		http.NewResponseController(w).SetWriteDeadline(time.Now().Add(wait + writeTimeout)) // test servers do not support it
 	}
 }
 

@@ -75,7 +75,7 @@ func TestActions(t *testing.T) {
 					go collectResponses(c, &responses)
 
 					for from := 0; from < requests; from += atOnce {
-						c.Write(metadataFrames(from, from+atOnce)) //nolint:errcheck // the server may have closed the connection
+						c.Write(metadataFrames(from, from+atOnce)) // the server may have closed the connection
 					}
 					synctest.Wait()
 

@@ -62,7 +62,7 @@ func (c *Conn) markCrashedLocked(cause Firing) {
 
 func (c *Conn) stopReading() {
 	c.cancel()
-	c.conn.SetReadDeadline(time.Now()) //nolint:errcheck // ends a blocked read
+	c.conn.SetReadDeadline(time.Now()) // ends a blocked read
 }
 
 func (s *Server) endBroker(node int32, end func(*Conn)) {
@@ -87,7 +87,7 @@ func (s *Server) StartBroker(node int32) {
 // reset closes the connection so that the client sees a reset.
 func (c *Conn) reset() {
 	if tcp, ok := c.socket.(interface{ SetLinger(int) error }); ok {
-		tcp.SetLinger(0) //nolint:errcheck // it is closed already
+		tcp.SetLinger(0) // it is closed already
 	}
 	c.socket.Close()
 }

@@ -103,7 +103,7 @@ func (c *Conn) apply(h header, reply Reply) *failure {
 		c.dropResponses, c.droppedBy = true, reply.Fired
 	case Disconnect:
 		if reply.Response != nil {
-			c.respond(h, reply.Response) //nolint:errcheck // the connection ends in any case
+			c.respond(h, reply.Response) // the connection ends in any case
 		}
 		c.droppedBy = reply.Fired
 		return closeWith(reply.Reason, "%s", cmp.Or(reply.Detail, reply.Reason.String()))

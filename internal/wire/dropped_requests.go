@@ -39,7 +39,7 @@ const maxUnread = 8 << 20
 // recordUnread shows the journal the requests that had arrived when the connection was closed. No
 // broker has read them, but the client has sent them.
 func (c *Conn) recordUnread() {
-	c.conn.SetReadDeadline(time.Time{}) //nolint:errcheck // the deadline of a delay has expired
+	c.conn.SetReadDeadline(time.Time{}) // the deadline of a delay has expired
 	buffered, _ := c.in.br.Peek(c.in.br.Buffered())
 	data := slices.Concat(c.in.firstPart(), buffered, c.in.queue.bytes)
 	offset := c.in.received - int64(len(data))

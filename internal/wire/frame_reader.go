@@ -160,7 +160,7 @@ func (r *frameReader) readSize() (int, *failure) {
 	size := int32(binary.BigEndian.Uint32(head))
 	switch {
 	case r.rawToken && size >= 0 && size <= MaxSmallFrame:
-		r.br.Discard(lengthBytes) //nolint:errcheck // they have been peeked
+		r.br.Discard(lengthBytes) // they have been peeked
 		return int(size), nil
 	case size < minFrame:
 		return 0, closeWith(ReasonFrameTooSmall, "invalid frame size %d: a request header alone has %d bytes", size, minFrame)
@@ -176,7 +176,7 @@ func (r *frameReader) readSize() (int, *failure) {
 		return 0, closeWith(ReasonFrameTooLarge, "invalid frame size %d: at most %d bytes are allowed for API key %d", size, MaxSmallFrame, key)
 	}
 	r.arrived, r.estimated = r.arrival(r.received - int64(r.br.Buffered()+len(r.queue.bytes)))
-	r.br.Discard(lengthBytes) //nolint:errcheck // they have been peeked
+	r.br.Discard(lengthBytes) // they have been peeked
 	if r.readLimit = readAhead; size >= largeFrame {
 		r.readLimit = readAheadLarge
 	}
@@ -247,7 +247,7 @@ func (r *frameReader) readFull(p []byte) (int, error) {
 	if len(p)-n < largeFrame {
 		return io.ReadFull(r.br, p)
 	}
-	io.ReadFull(r.br, p[:n]) //nolint:errcheck // these bytes are buffered
+	io.ReadFull(r.br, p[:n]) // these bytes are buffered
 	m, err := io.ReadFull(connSource{r}, p[n:])
 	return n + m, err
 }
@@ -299,7 +299,7 @@ func (r *frameReader) setDeadline(deadline time.Time) {
 	if r.user.ctx.Err() != nil {
 		deadline = time.Now()
 	}
-	r.conn.SetReadDeadline(deadline) //nolint:errcheck // a broken connection fails at the next read
+	r.conn.SetReadDeadline(deadline) // a broken connection fails at the next read
 }
 
 // extendDeadline gives the current frame the time in which n bytes have to arrive.

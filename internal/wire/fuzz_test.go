@@ -37,7 +37,7 @@ func (c *scriptedConn) SetWriteDeadline(time.Time) error { return nil }
 func serveBytes(handler HandlerFunc, users *sasl.Users, sent []byte) *scriptedConn {
 	c := &scriptedConn{Reader: *bytes.NewReader(sent)}
 	s := NewServer(handler, nil, zap.NewNop())
-	s.ServeConn(c, AdvertisedAddr{Host: "h", Port: 1, Users: users}) //nolint:errcheck // fails only after Shutdown
+	s.ServeConn(c, AdvertisedAddr{Host: "h", Port: 1, Users: users}) // fails only after Shutdown
 	s.work.Wait()
 	return c
 }

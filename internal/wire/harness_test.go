@@ -93,7 +93,7 @@ type testClient struct {
 func (s *testServer) connect() *testClient {
 	s.t.Helper()
 	near, far := net.Pipe()
-	near.SetDeadline(time.Now().Add(testTimeout)) //nolint:errcheck // a pipe has deadlines
+	near.SetDeadline(time.Now().Add(testTimeout)) // a pipe has deadlines
 	c := &testClient{Conn: near, t: s.t, writes: new(atomic.Int64)}
 	s.t.Cleanup(func() { near.Close() })
 	if err := s.ServeConn(&countingConn{far, c.writes}, AdvertisedAddr{}); err != nil {
@@ -144,7 +144,7 @@ func dial(t *testing.T, l net.Listener) *testClient {
 	if err != nil {
 		t.Fatal(err)
 	}
-	c.SetDeadline(time.Now().Add(testTimeout)) //nolint:errcheck // a TCP connection has deadlines
+	c.SetDeadline(time.Now().Add(testTimeout)) // a TCP connection has deadlines
 	t.Cleanup(func() { c.Close() })
 	return &testClient{Conn: c, t: t}
 }

@@ -29,9 +29,9 @@ func HoldPort(a *net.TCPAddr) (*HeldPort, error) {
 	}
 	socket := os.NewFile(uintptr(fd), "held port")
 	if family == syscall.AF_INET6 && a.IP.IsUnspecified() {
-		syscall.SetsockoptInt(fd, syscall.IPPROTO_IPV6, syscall.IPV6_V6ONLY, 0) //nolint:errcheck // then IPv4 is not served
+		syscall.SetsockoptInt(fd, syscall.IPPROTO_IPV6, syscall.IPV6_V6ONLY, 0) // then IPv4 is not served
 	}
-	syscall.SetsockoptInt(fd, syscall.SOL_SOCKET, syscall.SO_REUSEADDR, 1) //nolint:errcheck // then Bind fails
+	syscall.SetsockoptInt(fd, syscall.SOL_SOCKET, syscall.SO_REUSEADDR, 1) // then Bind fails
 	if err := syscall.Bind(fd, address); err != nil {
 		socket.Close()
 		return nil, os.NewSyscallError("bind", err)

@@ -194,7 +194,7 @@ func (c *Conn) finishCall(p *call, more bool) (f *failure) {
 // interruptLocked ends the connection after its current request.
 func (c *Conn) interruptLocked() {
 	c.cancel()
-	c.conn.SetReadDeadline(time.Now()) //nolint:errcheck // ends a blocked read
+	c.conn.SetReadDeadline(time.Now()) // ends a blocked read
 }
 
 // endInFlight waits for the requests in flight when no further ones are read because of f. It returns why the

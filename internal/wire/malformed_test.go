@@ -72,7 +72,7 @@ func TestMalformedInput(t *testing.T) {
 				return replyWith(req.Body.ResponseKind())
 			})
 			other, c := s.connect(), s.connect()
-			c.Write(tt.bytes) //nolint:errcheck // the server may close the connection before it has read everything
+			c.Write(tt.bytes) // the server may close the connection before it has read everything
 			if tt.closes {
 				c.Close()
 			} else {

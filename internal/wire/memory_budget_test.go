@@ -79,7 +79,7 @@ func TestRequestMemory(t *testing.T) {
 			delayed, second := s.connect(), s.connect()
 			delayed.request(req, 9, 1)
 			synctest.Wait()
-			second.Write(unfinishedProduce(5 << 20)) //nolint:errcheck // the server closes the connection before it has read everything
+			second.Write(unfinishedProduce(5 << 20)) // the server closes the connection before it has read everything
 			s.wantClose(ReasonRequestMemory)
 			second.wantEOF()
 			close(release)

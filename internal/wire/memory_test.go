@@ -33,7 +33,7 @@ func TestMemoryOfAnnouncedRequests(t *testing.T) {
 			s := newTestServer(t, respondEmpty)
 			fixture.CheckAllocated(t, conns*perConn, func() {
 				for range conns {
-					s.connect().Write(sent) //nolint:errcheck // the server may close the connection before it has read everything
+					s.connect().Write(sent) // the server may close the connection before it has read everything
 				}
 				s.Shutdown(context.Background())
 			})
@@ -203,7 +203,7 @@ func TestFrameBufferIsReused(t *testing.T) {
 			c.send(frame)
 		}
 		c.Close()
-		io.ReadAll(c) //nolint:errcheck // closed
+		io.ReadAll(c) // closed
 		s.wantClose(ReasonClientClosed)
 	})
 }

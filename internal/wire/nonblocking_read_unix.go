@@ -114,7 +114,7 @@ func poll(raw syscall.RawConn, events int16) (found bool) {
 	if raw == nil {
 		return false
 	}
-	raw.Control(func(fd uintptr) { //nolint:errcheck // this process has closed the connection
+	raw.Control(func(fd uintptr) { // this process has closed the connection
 		p := unix.PollFd{Fd: int32(fd), Events: events}
 		found = quickPoll(&p) && p.Revents&(events|unix.POLLERR|unix.POLLHUP) != 0
 	})

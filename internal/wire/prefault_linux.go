@@ -11,6 +11,6 @@ import (
 // fails, as before Linux 5.14, the pages are mapped when they are written.
 func prefault(buf []byte) {
 	if uintptr(unsafe.Pointer(unsafe.SliceData(buf)))%uintptr(os.Getpagesize()) == 0 {
-		unix.Madvise(buf[:cap(buf)], unix.MADV_POPULATE_WRITE) //nolint:errcheck // see above
+		unix.Madvise(buf[:cap(buf)], unix.MADV_POPULATE_WRITE) // see above
 	}
 }

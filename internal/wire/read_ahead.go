@@ -27,7 +27,7 @@ type mark struct {
 // readUntil reads ahead until end unless that is zero, until ctx ends, until the queue is full, or until the client closes the connection.
 func (r *frameReader) readUntil(ctx context.Context, end time.Time) {
 	r.deadline.want, r.deadline.current = end, end
-	r.conn.SetReadDeadline(end) //nolint:errcheck // then Peek fails
+	r.conn.SetReadDeadline(end) // then Peek fails
 	stop := context.AfterFunc(ctx, func() { r.conn.SetReadDeadline(time.Unix(1, 0)) })
 	defer stop()
 	r.waiting = ctx
@@ -148,7 +148,7 @@ func (r *frameReader) probeClosed() bool {
 	// the read would return before it sees anything.
 	end := time.Now().Add(closeProbe)
 	r.deadline.want, r.deadline.current = end, end
-	r.conn.SetReadDeadline(end) //nolint:errcheck // then Peek fails
+	r.conn.SetReadDeadline(end) // then Peek fails
 	for {
 		if err := r.readMore(); err != nil {
 			return isEnd(err)

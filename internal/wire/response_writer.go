@@ -48,7 +48,7 @@ func (w *responseWriter) init(s *Server, conn net.Conn, u *memoryUser) {
 	w.memory = reservation{budget: s.responses, user: u}
 	_, w.deadline.exact = conn.(*tls.Conn)
 	w.deadline.set = func(t time.Time) {
-		conn.SetWriteDeadline(t) //nolint:errcheck // a broken connection fails at the next write
+		conn.SetWriteDeadline(t) // a broken connection fails at the next write
 	}
 }
 

@@ -22,7 +22,7 @@ func authenticating(t testing.TB) HandlerFunc {
 	return RequireSASL(HandlerFunc(func(_ context.Context, req *Request) Reply {
 		switch r := req.Body.(type) {
 		case *kmsg.SASLHandshakeRequest:
-			req.Conn.SASL.Handshake(r.Mechanism, r.Version, time.Now()) //nolint:errcheck // the client stays out
+			req.Conn.SASL.Handshake(r.Mechanism, r.Version, time.Now()) // the client stays out
 		case *kmsg.SASLAuthenticateRequest:
 			if _, _, err := req.Conn.SASL.Authenticate(r.SASLAuthBytes, time.Now()); err != nil {
 				return Reply{Action: Disconnect, Reason: ReasonAuthenticationFailed, Response: ErrorResponse(r, kerr.SaslAuthenticationFailed.Code, "")}

@@ -143,7 +143,7 @@ func (s *Server) Serve(l net.Listener, at AdvertisedAddr) error {
 			continue
 		}
 		failures = 0
-		s.ServeConn(conn, at) //nolint:errcheck // after Shutdown, the next Accept fails
+		s.ServeConn(conn, at) // after Shutdown, the next Accept fails
 	}
 }
 
@@ -327,6 +327,6 @@ func (s *Server) RejectConnections() {
 		l.Close()
 	}
 	for c := range s.conns {
-		c.conn.SetReadDeadline(time.Now()) //nolint:errcheck // ends a blocked read
+		c.conn.SetReadDeadline(time.Now()) // ends a blocked read
 	}
 }

@@ -23,7 +23,7 @@ func (s *testServer) wantClosedAfter(start time.Time, after time.Duration, want 
 // connectWithoutTimeout is connect for tests that take more than testTimeout of virtual time.
 func (s *testServer) connectWithoutTimeout() *testClient {
 	c := s.connect()
-	c.SetDeadline(time.Time{}) //nolint:errcheck // a pipe has deadlines
+	c.SetDeadline(time.Time{}) // a pipe has deadlines
 	return c
 }
 
@@ -41,7 +41,7 @@ func TestIdleTimeout(t *testing.T) {
 				start := time.Now()
 				c := s.connectWithoutTimeout()
 				c.send(tt.sent)
-				go io.Copy(io.Discard, c) //nolint:errcheck // ends with the connection
+				go io.Copy(io.Discard, c) // ends with the connection
 				s.wantClosedAfter(start, DefaultIdleTimeout, ReasonIdle)
 				s.wantServed()
 			})

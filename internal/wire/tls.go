@@ -74,7 +74,7 @@ func (c *Conn) handshake() *failure {
 	case errors.Is(err, os.ErrDeadlineExceeded):
 		return closeWith(ReasonTLSFailed, "it was not complete after %v", ReadTimeout)
 	case errors.As(err, &noTLS) && noTLS.Conn != nil:
-		c.socket.Write(tlsAlert) //nolint:errcheck // the connection ends in any case
+		c.socket.Write(tlsAlert) // the connection ends in any case
 		return closeWith(ReasonNoTLS, "its first bytes are %x", noTLS.RecordHeader)
 	case err.Error() == noClientCertificate:
 		return closeWith(ReasonNoClientCertificate, "it has none, or none from a CA that this port accepts")
@@ -88,6 +88,6 @@ func (c *Conn) handshake() *failure {
 // endTLS sends close_notify, which marks a regular end of the connection.
 func (c *Conn) endTLS() {
 	if t, ok := c.conn.(*tls.Conn); ok {
-		t.CloseWrite() //nolint:errcheck // it fails if there was no handshake
+		t.CloseWrite() // it fails if there was no handshake
 	}
 }

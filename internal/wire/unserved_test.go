@@ -30,7 +30,7 @@ func TestUnserved(t *testing.T) {
 			s := NewServer(nil, nil, zap.New(core))
 			conn := &Conn{server: s, decoder: &decoder{lookup: c.release.Lookup}}
 			for _, r := range c.requests {
-				conn.decode(append(rawHeader(r[0], r[1], 1), 0)) //nolint:errcheck // TestUnsupportedVersion checks the failures
+				conn.decode(append(rawHeader(r[0], r[1], 1), 0)) // TestUnsupportedVersion checks the failures
 			}
 			if d := cmp.Diff(c.want, s.Unserved()); d != "" {
 				t.Errorf("-want +got\n%s", d)
@@ -46,7 +46,7 @@ func TestUnservedLimit(t *testing.T) {
 	s := NewServer(nil, nil, zap.NewNop())
 	conn := &Conn{server: s, decoder: &decoder{}}
 	for version := range int16(2 * maxUnserved) {
-		conn.decode(append(rawHeader(0, 100+version, 1), 0)) //nolint:errcheck // TestUnsupportedVersion checks the failures
+		conn.decode(append(rawHeader(0, 100+version, 1), 0)) // TestUnsupportedVersion checks the failures
 	}
 	if got := len(s.Unserved()); got != maxUnserved {
 		t.Errorf("got %d sentences, want %d", got, maxUnserved)

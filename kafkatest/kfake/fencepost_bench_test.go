@@ -48,8 +48,8 @@ func produceInLoop(b *testing.B, c *kfake.Cluster) {
 	response := make([]byte, 1024)
 	b.ReportAllocs()
 	for b.Loop() {
-		conn.Write(request)             //nolint:errcheck // then reading fails, too
-		io.ReadFull(conn, response[:4]) //nolint:errcheck // the same
+		conn.Write(request)             // then reading fails, too
+		io.ReadFull(conn, response[:4]) // the same
 		if _, err := io.ReadFull(conn, response[4:][:binary.BigEndian.Uint32(response)]); err != nil {
 			b.Fatal(err)
 		}

@@ -93,7 +93,7 @@ func TestCloseEndsSleep(t *testing.T) {
 			close(woke)
 			return nil, nil, false
 		})
-		go r.list(client, 0) //nolint:errcheck // it races with Close
+		go r.list(client, 0) // it races with Close
 		synctest.Wait()
 		r.Close()
 		<-woke

@@ -32,7 +32,7 @@ func (c *Cluster) ShufflePartitionLeaders() {
 	brokers := c.running()
 	for _, p := range c.memory.Partitions() {
 		if len(brokers) > 0 && c.memory.HasTopic(p.Topic) { // the internal topics are for RehashCoordinators
-			c.MoveTopicPartition(p.Topic, p.Partition, brokers[rand.N(len(brokers))].ID) //nolint:errcheck // the topic or the broker has just gone
+			c.MoveTopicPartition(p.Topic, p.Partition, brokers[rand.N(len(brokers))].ID) // the topic or the broker has just gone
 		}
 	}
 }
@@ -53,7 +53,7 @@ func (c *Cluster) RemoveNode(node int32) error {
 	}
 	for _, p := range c.memory.Partitions() {
 		if slices.Equal(p.ISR, []int32{node}) { // it would go offline
-			c.MoveTopicPartition(p.Topic, p.Partition, others[0].ID) //nolint:errcheck // the topic has just been deleted
+			c.MoveTopicPartition(p.Topic, p.Partition, others[0].ID) // the topic has just been deleted
 		}
 	}
 	return c.Broker.StopBroker(int(node))

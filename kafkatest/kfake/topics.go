@@ -52,7 +52,7 @@ func (c *Cluster) Compact() {
 // ApplyRetention deletes the records that are beyond retention.ms or retention.bytes of their topics.
 func (c *Cluster) ApplyRetention() {
 	for _, topic := range c.server.Topics() {
-		c.Broker.ExpireRecords(topic, 0) //nolint:errcheck // then the topic keeps its records for ever
+		c.Broker.ExpireRecords(topic, 0) // then the topic keeps its records for ever
 	}
 }
 

@@ -140,7 +140,7 @@ func between(low, high float64) func(string) string {
 }
 
 func toFloat(value string) float64 {
-	f, _ := strconv.ParseFloat(value, 64) //nolint:errcheck // normalize has parsed it before
+	f, _ := strconv.ParseFloat(value, 64) // normalize has parsed it before
 	return f
 }
 

@@ -125,6 +125,6 @@ func parseTopicSettings(values map[string]string, isSet map[string]bool) *TopicS
 }
 
 func toInt(value string) int64 {
-	n, _ := strconv.ParseInt(value, 10, 64) //nolint:errcheck // values are valid, and "" is 0
+	n, _ := strconv.ParseInt(value, 10, 64) // values are valid, and "" is 0
 	return n
 }

@@ -90,7 +90,7 @@ func listenPatiently(t *testing.T) (address string) {
 						return
 					}
 					if line == "\r\n" {
-						io.WriteString(c, "HTTP/1.1 404 Not Found\r\n\r\n") //nolint:errcheck // then the test fails
+						io.WriteString(c, "HTTP/1.1 404 Not Found\r\n\r\n") // then the test fails
 						return
 					}
 				}

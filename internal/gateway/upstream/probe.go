@@ -59,9 +59,9 @@ func servesHTTP(ctx context.Context, address string) bool {
 	}
 	defer conn.Close()
 	defer context.AfterFunc(ctx, func() { conn.Close() })()
-	io.WriteString(conn, "GET / HTTP/1.0\r\n\r\n") //nolint:errcheck // then reading fails, too
+	io.WriteString(conn, "GET / HTTP/1.0\r\n\r\n") // then reading fails, too
 	var response [5]byte
-	io.ReadFull(conn, response[:]) //nolint:errcheck // then the response is another one
+	io.ReadFull(conn, response[:]) // then the response is another one
 	return string(response[:]) == "HTTP/"
 }
 
@@ -72,7 +72,7 @@ func probe(ctx context.Context, address string) (l listener, err error) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, 2*timeout)
 	defer cancel()
-	insecure := &tls.Config{InsecureSkipVerify: true} //nolint:gosec // nothing secret is sent
+	insecure := &tls.Config{InsecureSkipVerify: true} // nothing secret is sent
 	conn, err := (&Config{TLS: insecure}).Dial(ctx, address)
 	c := &Config{Seeds: []string{address}}
 	if err == nil {

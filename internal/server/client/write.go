@@ -73,7 +73,7 @@ func (c *Client) readTimes(ctx context.Context, topic string, records []readback
 			log.Partitions, log.Starts[r.Partition] = append(log.Partitions, r.Partition), r.Offset
 		}
 	}
-	log.Records(ctx, func(stored *readback.Record) error { //nolint:errcheck // the records are stored all the same
+	log.Records(ctx, func(stored *readback.Record) error { // the records are stored all the same
 		if r := at[position{stored.Partition, stored.Offset}]; r != nil {
 			r.Timestamp = stored.Timestamp
 		}

@@ -183,8 +183,8 @@ func waitForAccept(ctx context.Context, p *port) {
 	}
 	defer c.Close()
 	defer context.AfterFunc(ctx, func() { c.Close() })()
-	c.(*net.TCPConn).CloseWrite() //nolint:errcheck // then reading fails, too
-	io.Copy(io.Discard, c)        //nolint:errcheck // the broker sends nothing
+	c.(*net.TCPConn).CloseWrite() // then reading fails, too
+	io.Copy(io.Discard, c)        // the broker sends nothing
 }
 
 // Close closes the ports of all brokers, and removes the file of the CA. None starts again.

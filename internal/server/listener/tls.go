@@ -164,6 +164,6 @@ func (h *Host) CAFile() string {
 
 func (t *brokerTLS) close() {
 	if t != nil && t.caFile != "" && !t.isKept {
-		os.Remove(t.caFile) //nolint:errcheck // the system cleans its directory
+		os.Remove(t.caFile) // the system cleans its directory
 	}
 }

@@ -28,7 +28,7 @@ func keepMarked(source database.Database) (stop func()) {
 	go func() {
 		defer close(done)
 		for sleep(ctx, markInterval) {
-			source.Mark(ctx) //nolint:errcheck // the runs report a server that is down
+			source.Mark(ctx) // the runs report a server that is down
 		}
 	}()
 	return func() {

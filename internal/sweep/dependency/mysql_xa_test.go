@@ -76,7 +76,7 @@ func testMySQLXA(t *testing.T, my *servertest.MySQL) {
 		const left = "fencepost_0123456789ab_4"
 		servertest.MustQuery(t, original, "CREATE DATABASE "+left+"; CREATE TABLE "+left+".accounts LIKE accounts")
 		conn := prepareXA(t, my.URL(servertest.Admin, left), "'"+left+"', 'hash', 3")
-		execMySQL(conn, "KILL connection_id()") //nolint:errcheck // the server reports the end of the session
+		execMySQL(conn, "KILL connection_id()") // the server reports the end of the session
 		check(t, open(t, "DB="+original, Options{}).Close())
 		wantBefore(t)
 	})

@@ -245,7 +245,7 @@ func (p *Player) LookAtRemains() {
 	p.lookLast()
 	p.Rec.Hidden = s.Outputs.HasOpenTransaction(new(s.Kafka.Trace.State()))
 	if p.Failed() && s.Context().Err() == nil {
-		s.Recover() //nolint:errcheck // the ending is the result
+		s.Recover() // the ending is the result
 		p.Rec.Outputs = nil
 	}
 }

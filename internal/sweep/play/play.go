@@ -122,7 +122,7 @@ func Run(ctx context.Context, at Setting, script *Script, t trial.Trial) (*recor
 		return &p.Rec, err
 	}
 	closeStage := sync.OnceValue(p.Stage.Close)
-	defer closeStage() //nolint:errcheck // it has an effect only after a panic
+	defer closeStage() // it has an effect only after a panic
 	if t.InputEnd > 0 {
 		p.Rec.InputEnd = t.InputEnd
 		p.Stage.Input.EndAt(t.InputEnd)
@@ -271,7 +271,7 @@ func (p *Player) hasEnded(e recording.Ending) bool {
 	if p.Stage.Err() != earlyEnd(e) {
 		return false
 	}
-	p.Stage.Recover() //nolint:errcheck // it is known
+	p.Stage.Recover() // it is known
 	p.Rec.Ending = e
 	return true
 }

@@ -35,7 +35,7 @@ var Once = surveying(func(p *Player) {
 	case p.hasEnded(recording.Exited):
 		p.lookLast()
 	case s.Context().Err() != nil && len(s.Reader.Lives()) > 0:
-		s.Recover() //nolint:errcheck // the user has interrupted the run
+		s.Recover() // the user has interrupted the run
 		p.Stop(stopDone)
 		if server.Of(p.broker).Finish(s.Context()); !p.Spec.MayServe() {
 			p.Rec.ExitCode = s.Reader.ExitCode()

@@ -64,7 +64,7 @@ func (p *Player) soFar(v *stage.Snapshot) *recording.Recording {
 	survey.Calls, survey.Early = slices.Clone(survey.Calls), maps.Clone(survey.Early)
 	r.Survey, r.Seconds = &survey, p.Stage.Kafka.Trace.Seconds(v.Taken.Add(p.Spec.Timers.LongestPause()))
 	p.survey()
-	p.record() //nolint:errcheck // the stage keeps its error
+	p.record() // the stage keeps its error
 	if r.Requests == nil {
 		survey.Settled, r.Outputs, r.Unnamed.Outputs = v.Settled, p.Stage.Outputs.Look(), p.Stage.Outputs.Apart().Outputs
 	} else {

@@ -216,7 +216,7 @@ func (p *Player) surveyReplay() {
 		p.Rec.Survey.Replays = p.Rec.Survey.Replays && !at.IsSkipped(input)
 	}
 	if _, hasEnded := errors.AsType[earlyEnd](s.Err()); hasEnded {
-		s.Recover() //nolint:errcheck // the cells show a program that does not start again
+		s.Recover() // the cells show a program that does not start again
 	}
 }
 

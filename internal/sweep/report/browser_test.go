@@ -59,7 +59,7 @@ func TestUndecidedPageInBrowser(t *testing.T) {
 	flags := " fatal=stalled --input orders=orders.jsonl --expect at-least-once --only produce/before/fatal -- ./billing"
 	r.Question = &result.Question{Allow: "fencepost sweep --allow" + flags, Forbid: "fencepost sweep --forbid" + flags}
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		Write(w, r, HTML, Style{}) //nolint:errcheck // the page would lack its end
+		Write(w, r, HTML, Style{}) // the page would lack its end
 	}))
 	defer server.Close()
 	b := webdriver.Open(t)
@@ -87,7 +87,7 @@ func TestPageInBrowser(t *testing.T) {
 	b := webdriver.Open(t)
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
 		if r := results()[req.URL.Path[1:]]; r != nil {
-			Write(w, r, HTML, Style{}) //nolint:errcheck // the page would lack its end
+			Write(w, r, HTML, Style{}) // the page would lack its end
 		}
 	}))
 	defer server.Close()

@@ -46,7 +46,7 @@ func golden(t *testing.T, name, got string) {
 	t.Helper()
 	file := filepath.Join("testdata", name)
 	if *update {
-		os.WriteFile(file, []byte(got), 0o644) //nolint:errcheck // ReadFile tells
+		os.WriteFile(file, []byte(got), 0o644) // ReadFile tells
 	}
 	want, err := os.ReadFile(file)
 	if diff := cmp.Diff(strings.ReplaceAll(string(want), "\r\n", "\n"), got); err != nil || diff != "" {

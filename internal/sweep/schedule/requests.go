@@ -24,7 +24,7 @@ func (s *Scheduler) playRequests(ctx context.Context, run runner.Run) (*recordin
 	if shortfall.IsUsual(a, r) {
 		return r, nil
 	}
-	without.Wait() //nolint:errcheck // a cell that depends on it gets the error below
+	without.Wait() // a cell that depends on it gets the error below
 	exchanges, got := r.Requests.Exchanges, a.Comparer.View(r.Outputs)
 	sets, _ := a.Combinations(exchanges)
 	for _, plan := range baseline.Plans(sets, run.Trial.Pair) {

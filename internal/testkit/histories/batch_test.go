@@ -38,7 +38,7 @@ func (s storedBatch) content() string { return contentOf(s.raw) }
 func contentOf(raw []byte) string { return string(raw[recordbatch.MagicOffset:]) }
 
 func (s storedBatch) header() (h kmsg.RecordBatch) {
-	h.ReadFrom(s.raw) //nolint:errcheck // cut out of a Fetch by its own length
+	h.ReadFrom(s.raw) // cut out of a Fetch by its own length
 	return h
 }
 

@@ -119,5 +119,5 @@ func (w *world) releaseHeld(ctx context.Context) {
 		}
 	})
 	<-time.After(time.Duration(w.plan.seed%20) * 100 * time.Millisecond)
-	w.Faults.Release(heldRule) //nolint:errcheck // its broker may have crashed
+	w.Faults.Release(heldRule) // its broker may have crashed
 }

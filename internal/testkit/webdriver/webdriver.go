@@ -66,8 +66,8 @@ func startDriver(t testing.TB, path string) string {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
-		cmd.Process.Kill() //nolint:errcheck // it may have ended
-		cmd.Wait()         //nolint:errcheck // killed
+		cmd.Process.Kill() // it may have ended
+		cmd.Wait()         // killed
 	})
 	port := regexp.MustCompile(`successfully on port (\d+)`)
 	var printed []string

@@ -183,7 +183,7 @@ func TestConcurrentUse(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	var watching, writing sync.WaitGroup
 	watching.Go(func() {
-		for range s.journal.Subscribe(ctx) { //nolint:revive // only read
+		for range s.journal.Subscribe(ctx) { // only read
 		}
 	})
 	watching.Go(func() {

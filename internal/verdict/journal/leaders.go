@@ -106,7 +106,7 @@ func (j *Journal) checkLeaders(ctx context.Context, p *partition, log *readback.
 		if last.end == 0 { // it was checked before
 			continue
 		}
-		log.EachBatch(ctx, p.Partition, last.end-1, last.end, func(b *kmsg.RecordBatch, _ []byte) error { //nolint:errcheck // see above
+		log.EachBatch(ctx, p.Partition, last.end-1, last.end, func(b *kmsg.RecordBatch, _ []byte) error { // see above
 			if !last.replacedBy(b) {
 				return nil
 			}

@@ -407,7 +407,7 @@ func (j *Journal) recordUnread(req *wire.Request, produce *kmsg.ProduceRequest) 
 func (d *deliveries) readBack(ctx context.Context, at *facts.Delivery) (records []facts.Record) {
 	ctx = context.WithoutCancel(ctx) // the log is read also after a crash
 	log := d.journal.ReadBack(at.Topic.Name, false)
-	log.EachBatch(ctx, at.Number, at.Offset, at.Offset+1, func(b *kmsg.RecordBatch, raw []byte) error { //nolint:errcheck // then records is nil
+	log.EachBatch(ctx, at.Number, at.Offset, at.Offset+1, func(b *kmsg.RecordBatch, raw []byte) error { // then records is nil
 		if found, err := facts.ReadRecords(raw, b.NumRecords, d.state.criteria.IdentityOf(at.Topic.Name)); err == nil {
 			records = found
 		}

@@ -114,7 +114,7 @@ func (j *Journal) readPartition(ctx context.Context, s *state, p facts.Partition
 		found[i] += b.NumRecords
 		return nil
 	}
-	j.ReadBack(p.Topic.Name, false).EachBatch(ctx, p.Number, runs[0].Offset, last.Offset+int64(last.Count), add) //nolint:errcheck // see below
+	j.ReadBack(p.Topic.Name, false).EachBatch(ctx, p.Number, runs[0].Offset, last.Offset+int64(last.Count), add) // see below
 	for i, run := range runs {
 		if run.Count -= found[i]; run.Count > 0 && run.TxnID != "" { // without a transaction they were stored and acknowledged, and that is all
 			read = append(read, removed(run))

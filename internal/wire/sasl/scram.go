@@ -35,7 +35,7 @@ type scramKeys struct {
 // newScramKeys returns the keys for a password.
 func newScramKeys(mechanism, password string) scramKeys {
 	newHash, salt := hashes[mechanism], make([]byte, saltBytes)
-	rand.Read(salt) //nolint:errcheck // it never fails
+	rand.Read(salt) // it never fails
 	salted, err := pbkdf2.Key(newHash, password, salt, iterations, newHash().Size())
 	if err != nil {
 		panic(err) // only if the parameters are invalid

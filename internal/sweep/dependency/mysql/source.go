@@ -170,7 +170,7 @@ func (s *Source) DropLeftover(ctx context.Context, name string) error {
 	}
 	defer c.close()
 	for _, rollback := range strandedRollbacks(ctx, c, name) {
-		c.execute(ctx, rollback) //nolint:errcheck // another sweep may have been faster; otherwise the drop fails
+		c.execute(ctx, rollback) // another sweep may have been faster; otherwise the drop fails
 	}
 	return s.drop(ctx, name)
 }

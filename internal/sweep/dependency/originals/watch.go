@@ -79,7 +79,7 @@ func (w *Watch) EndRun() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for _, s := range w.sources {
-		s.compare(w.warn) //nolint:errcheck // another run may have locked a table, and End tries again
+		s.compare(w.warn) // another run may have locked a table, and End tries again
 	}
 }
 

@@ -164,7 +164,7 @@ func (c *Clone) Leaks(ctx context.Context) (leaks []string) {
 	if c.source.allowsForeignWrites {
 		return nil
 	}
-	c.with(ctx, func(conn *pgconn.PgConn) error { //nolint:errcheck // the server of a run may have stopped
+	c.with(ctx, func(conn *pgconn.PgConn) error { // the server of a run may have stopped
 		rows, err := query(ctx, conn, dblinkQuery)
 		if len(rows) > 0 {
 			leaks = append(leaks, "the database has the extension dblink. What a function or a view writes with it reaches a real server in each run, and is not compared")

@@ -229,10 +229,10 @@ func (c *Clone) renameInStored(ctx context.Context, conn *pgconn.PgConn) error {
 	for _, row := range rows {
 		if readsChanges := strings.Contains(strings.ToLower(row[0]), "pg_logical_slot_"); readsChanges {
 			// The program may only send SELECT changes(), which names no slot.
-			c.copySlots(row[0]) //nolint:errcheck // it may also never call the function
+			c.copySlots(row[0]) // it may also never call the function
 		}
 		if renamed := c.rename(row[0], 0); renamed != row[0] {
-			execute(ctx, conn, "SET LOCAL check_function_bodies = off; "+renamed) //nolint:errcheck // one of another owner stays, and SharedChanges names a slot that it drops
+			execute(ctx, conn, "SET LOCAL check_function_bodies = off; "+renamed) // one of another owner stays, and SharedChanges names a slot that it drops
 		}
 	}
 	return err

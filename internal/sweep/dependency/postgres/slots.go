@@ -190,7 +190,7 @@ func dropSlots(ctx context.Context, outside *pgconn.PgConn, clone string) (first
 		if i < 0 {
 			break
 		}
-		query(ctx, outside, "SELECT pg_terminate_backend($1)", slots[i][1]) //nolint:errcheck // a reader of another user ends with its connection
+		query(ctx, outside, "SELECT pg_terminate_backend($1)", slots[i][1]) // a reader of another user ends with its connection
 		time.Sleep(releaseInterval)
 		slots, err = query(ctx, outside, slotsQuery, clone, prefixOf(clone))
 	}

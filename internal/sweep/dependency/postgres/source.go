@@ -304,7 +304,7 @@ func (s *Source) rollBackPrepared(ctx context.Context, outside *pgconn.PgConn, d
 	}
 	defer disconnect(conn)
 	for _, statement := range statements {
-		execute(ctx, conn, statement[0]) //nolint:errcheck // ROLLBACK then says who may end it
+		execute(ctx, conn, statement[0]) // ROLLBACK then says who may end it
 		if err := execute(ctx, conn, statement[1]); err != nil {
 			return err
 		}

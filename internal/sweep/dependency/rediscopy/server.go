@@ -146,6 +146,6 @@ func (s *Server) Delete(ctx context.Context, key Key) bool {
 // Close ends the server.
 func (s *Server) Close() {
 	s.group.Kill()
-	os.Remove(s.dump) //nolint:errcheck // it exists only if the program has sent SAVE
+	os.Remove(s.dump) // it exists only if the program has sent SAVE
 	ports.Release(s.Port)
 }

@@ -37,7 +37,7 @@ func TestAsk(t *testing.T) {
 				client, server := net.Pipe()
 				go func() {
 					if _, err := io.ReadFull(server, make([]byte, len(askVersions))); err == nil {
-						io.WriteString(server, c.response) //nolint:errcheck // the client may stop reading
+						io.WriteString(server, c.response) // the client may stop reading
 					}
 				}()
 				dial := func(context.Context, string, string) (net.Conn, error) { return client, nil }

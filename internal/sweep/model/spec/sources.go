@@ -44,10 +44,10 @@ func (p *Program) Sources() (s Sources) {
 	for _, entry := range p.Responses {
 		s.Add("--response", valueOf(entry))
 	}
-	s.AddWithImports("--requests", p.Requests, func() { p.readRequests() }) //nolint:errcheck // see above
+	s.AddWithImports("--requests", p.Requests, func() { p.readRequests() }) // see above
 	for _, entry := range slices.Concat(p.Schemas.Values, p.Schemas.Keys) {
 		for _, path := range pathsIn("", valueOf(entry)) { // it may have bare: before it, and a message after it
-			s.AddWithImports("a schema", path, func() { schema.Load(schema.Flags{Values: []string{entry}}, "") }) //nolint:errcheck // see above
+			s.AddWithImports("a schema", path, func() { schema.Load(schema.Flags{Values: []string{entry}}, "") }) // see above
 		}
 	}
 	for _, entry := range p.Dependencies { // the file of a stub, or a certificate in a URL

@@ -27,7 +27,7 @@ var errEnough = errors.New("enough records")
 func (s *Stage) batchCarries(b *wire.Batch) (c trace.Carries) {
 	registry, _ := s.Kafka.Registry()
 	seen := 0
-	recordbatch.Scan(b.Raw, maxCarrierBytes, func(r recordbatch.Record) error { //nolint:errcheck // the broker rejects a batch that cannot be read
+	recordbatch.Scan(b.Raw, maxCarrierBytes, func(r recordbatch.Record) error { // the broker rejects a batch that cannot be read
 		record := compare.Record{Key: r.Key, Value: r.Value}
 		for _, h := range r.Headers {
 			record.Headers = append(record.Headers, readback.Header{Key: h.Key, Value: h.Value})

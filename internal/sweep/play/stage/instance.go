@@ -266,7 +266,7 @@ func (in *Instance) Reap() {
 		return
 	}
 	if in.signal != nil && in.state != lifecycle.Killed {
-		in.signal("KILL") //nolint:errcheck // it has probably ended
+		in.signal("KILL") // it has probably ended
 	}
 	code, hasExited := in.group.ExitCode()
 	in.group.Kill()

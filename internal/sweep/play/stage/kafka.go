@@ -175,7 +175,7 @@ func (t *ruleTrap) Release() {
 	t.kafka.removed += t.Fired()
 	t.stop()
 	t.stop = nil
-	t.kafka.Broker.RemoveFault(t.rule) //nolint:errcheck // the program may have removed it
+	t.kafka.Broker.RemoveFault(t.rule) // the program may have removed it
 }
 
 func (t *ruleTrap) Drop() { t.Release() }
@@ -211,7 +211,7 @@ func (k *Kafka) GroupState(name string) string {
 // RemoveMembers frees partitions at once, which Kafka would do after the session timeout.
 func (k *Kafka) RemoveMembers(members []trace.Member) {
 	for _, m := range members {
-		k.Broker.RemoveMembers(k.status.Context(), m.Group, m.ID) //nolint:errcheck // it may have left
+		k.Broker.RemoveMembers(k.status.Context(), m.Group, m.ID) // it may have left
 	}
 }
 
@@ -238,7 +238,7 @@ func (k *Kafka) EndShareSessions(members []trace.Member) {
 // EmptyGroups removes all members that are not static from the groups of the program, also those that have not finished joining.
 func (k *Kafka) EmptyGroups() {
 	for group := range k.Trace.State().Groups {
-		k.Broker.RemoveMembers(k.status.Context(), group) //nolint:errcheck // otherwise their sessions end
+		k.Broker.RemoveMembers(k.status.Context(), group) // otherwise their sessions end
 	}
 }
 

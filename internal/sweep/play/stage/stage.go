@@ -204,10 +204,10 @@ func (s *Stage) Close() error {
 	}
 	err := s.Commands.tearDown()
 	for _, d := range s.Commands.Variables.dependencies[1:] {
-		d.Close() //nolint:errcheck // Server.Close reports a drop that fails
+		d.Close() // Server.Close reports a drop that fails
 	}
 	s.Commands.close()
-	s.Kafka.Close() //nolint:errcheck // it does not fail
+	s.Kafka.Close() // it does not fail
 	return err
 }
 

@@ -73,7 +73,7 @@ func BenchmarkStream(b *testing.B) {
 			w, chunk := c.Stream("", func() float64 { return 0 }), []byte(strings.Repeat(line, 300))
 			b.SetBytes(int64(len(chunk)))
 			for b.Loop() {
-				w.Write(chunk) //nolint:errcheck // it never fails
+				w.Write(chunk) // it never fails
 			}
 		})
 	}

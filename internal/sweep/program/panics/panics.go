@@ -31,7 +31,7 @@ func Catch(ctx context.Context, errs ...*error) {
 	if !ok {
 		return
 	}
-	value := recover() //nolint:revive // the caller defers this function
+	value := recover() // the caller defers this function
 	if value == nil {
 		return
 	}

@@ -33,7 +33,7 @@ func forwardSignals(signals <-chan os.Signal, to *os.Process, done <-chan struct
 			if s == syscall.SIGINT && inForeground() {
 				continue // the terminal sends Ctrl-C to the program, too
 			}
-			to.Signal(s) //nolint:errcheck // it may have ended
+			to.Signal(s) // it may have ended
 		case <-done:
 			return
 		}

@@ -17,7 +17,7 @@ func init() { helpers["attached"] = printSignals }
 // printSignals runs a program that has left the terminal's session, and so gets only the signals that are forwarded.
 func printSignals() {
 	const script = `trap "echo INT" INT; trap "echo TERM; exit" TERM; echo ready; while :; do sleep 0.02; done`
-	Command{Args: []string{"setsid", "sh", "-c", script}, Stdout: os.Stdout}.RunAttached() //nolint:errcheck // the output tells
+	Command{Args: []string{"setsid", "sh", "-c", script}, Stdout: os.Stdout}.RunAttached() // the output tells
 }
 
 func openTerminal(t *testing.T) *os.File {
@@ -27,7 +27,7 @@ func openTerminal(t *testing.T) *os.File {
 		t.Skip(err)
 	}
 	t.Cleanup(func() { master.Close() })
-	unix.IoctlSetPointerInt(int(master.Fd()), unix.TIOCSPTLCK, 0) //nolint:errcheck // OpenFile would fail
+	unix.IoctlSetPointerInt(int(master.Fd()), unix.TIOCSPTLCK, 0) // OpenFile would fail
 	n, _ := unix.IoctlGetUint32(int(master.Fd()), unix.TIOCGPTN)
 	tty, err := os.OpenFile(fmt.Sprint("/dev/pts/", n), os.O_RDWR|syscall.O_NOCTTY, 0)
 	if err != nil {
@@ -50,14 +50,14 @@ func TestAttachedInterrupt(t *testing.T) {
 			if err := cmd.Start(); err != nil {
 				t.Fatal(err)
 			}
-			defer cmd.Wait() //nolint:errcheck // the output tells
+			defer cmd.Wait() // the output tells
 			lines := bufio.NewScanner(out)
 			lines.Scan()
-			cmd.Process.Signal(syscall.SIGINT) //nolint:errcheck // the same
+			cmd.Process.Signal(syscall.SIGINT) // the same
 			if !terminal && (!lines.Scan() || lines.Text() != "INT") {
 				t.Errorf("got %q, want INT", lines.Text())
 			}
-			cmd.Process.Signal(syscall.SIGTERM) //nolint:errcheck // the same
+			cmd.Process.Signal(syscall.SIGTERM) // the same
 			var got []string
 			for lines.Scan() {
 				got = append(got, lines.Text())

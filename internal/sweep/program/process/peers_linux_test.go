@@ -33,7 +33,7 @@ func connectAndServe() {
 	}
 	client := must(l.Accept())
 	fmt.Fprintln(client, "hello")
-	io.ReadAll(client) //nolint:errcheck // it waits for the end of the test
+	io.ReadAll(client) // it waits for the end of the test
 	runtime.KeepAlive(conns)
 	l.Close()
 }

@@ -125,7 +125,7 @@ func (c Command) Start() (*Group, error) {
 const forgetInterval = 100 * time.Millisecond
 
 func (g *Group) wait(cmd *exec.Cmd) {
-	cmd.Wait() //nolint:errcheck // the state has the exit code
+	cmd.Wait() // the state has the exit code
 	forgetChild(cmd.Process.Pid)
 	g.code, g.usage = exitCodeOf(cmd.ProcessState), usageOf(cmd.ProcessState)
 	close(g.exited)
@@ -152,7 +152,7 @@ func (g *Group) pipeTo(to io.Writer) (*os.File, error) {
 		return nil, err
 	}
 	g.pipes = append(g.pipes, r)
-	g.copying.Go(func() { io.Copy(to, r) }) //nolint:errcheck // it ends with the program
+	g.copying.Go(func() { io.Copy(to, r) }) // it ends with the program
 	return w, nil
 }
 

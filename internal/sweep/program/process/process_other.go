@@ -29,7 +29,7 @@ func (t *tree) start(cmd *exec.Cmd, gate *Gate) error {
 	return err
 }
 
-func (t *tree) kill() { t.leader.Kill() } //nolint:errcheck // it may have ended
+func (t *tree) kill() { t.leader.Kill() } // it may have ended
 
 func (t *tree) terminateLeader()   { t.kill() }
 func (*tree) terminateRest(bool)   {}

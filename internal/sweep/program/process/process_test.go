@@ -177,7 +177,7 @@ func TestPause(t *testing.T) {
 			}
 			g.Pause()
 			g.Kill()
-			io.ReadAll(lines) //nolint:errcheck // it returns when all are dead
+			io.ReadAll(lines) // it returns when all are dead
 		})
 	}
 }

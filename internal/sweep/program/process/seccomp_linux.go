@@ -137,7 +137,7 @@ func (l listener) respond(c *stoppedCall, goesOn bool) {
 	if c.isConnect() {
 		refusal = unix.ECONNREFUSED
 	}
-	send(response{id: c.id, errno: -int32(refusal)}) //nolint:errcheck // the process may be dead
+	send(response{id: c.id, errno: -int32(refusal)}) // the process may be dead
 }
 
 func (c *stoppedCall) descriptor() int { return int(int32(c.args[0])) }

@@ -102,7 +102,7 @@ func (t *tree) terminateLeader() {
 	if !t.forgotten.Load() {
 		t.family.keep()
 	}
-	t.leader.Signal(syscall.SIGTERM) //nolint:errcheck // it may have ended
+	t.leader.Signal(syscall.SIGTERM) // it may have ended
 }
 
 func (t *tree) terminateRest(leaderExited bool) {

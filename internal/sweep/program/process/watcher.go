@@ -49,7 +49,7 @@ func (w *watcher) release() {
 		return
 	}
 	w.releasing.Do(func() {
-		w.cmd.Process.Kill() //nolint:errcheck // it may have ended
-		w.cmd.Wait()         //nolint:errcheck // it was killed
+		w.cmd.Process.Kill() // it may have ended
+		w.cmd.Wait()         // it was killed
 	})
 }

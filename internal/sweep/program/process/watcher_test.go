@@ -77,14 +77,14 @@ func TestNothingOutlivesThisProcess(t *testing.T) {
 			}
 			defer f.Close()
 			alive := bufio.NewReader(f)
-			alive.ReadString('\n') //nolint:errcheck // the child runs
+			alive.ReadString('\n') // the child runs
 			fmt.Fprintln(in, c.command)
 			watcher, err := bufio.NewReader(out).ReadString('\n')
 			if err != nil {
 				t.Fatal(err)
 			}
-			syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) //nolint:errcheck // Wait would block
-			cmd.Wait()                                      //nolint:errcheck // it was killed
+			syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) // Wait would block
+			cmd.Wait()                                      // it was killed
 			if rest, _ := io.ReadAll(alive); len(rest) > 0 {
 				t.Errorf("the child wrote %q", rest)
 			}
@@ -116,7 +116,7 @@ func TestEndTagged(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	EndTagged(ctx, tag+"2")
-	io.ReadAll(other) //nolint:errcheck // it returns when the daemon is dead
+	io.ReadAll(other) // it returns when the daemon is dead
 	if len(tagWatchers.byTag) > 0 {
 		t.Errorf("watchers are left: %v", tagWatchers.byTag)
 	}

@@ -66,15 +66,15 @@ func Remove(dir string) {
 		return
 	}
 	if os.RemoveAll(dir) != nil {
-		filepath.WalkDir(dir, func(path string, d fs.DirEntry, _ error) error { //nolint:errcheck // RemoveAll tries anyway
+		filepath.WalkDir(dir, func(path string, d fs.DirEntry, _ error) error { // RemoveAll tries anyway
 			if d != nil && d.IsDir() {
-				os.Chmod(path, 0o700) //nolint:errcheck // the same
+				os.Chmod(path, 0o700) // the same
 			}
 			return nil
 		})
-		os.RemoveAll(dir) //nolint:errcheck // it is in the system's temporary directory
+		os.RemoveAll(dir) // it is in the system's temporary directory
 	}
-	os.Remove(dir + lockSuffix) //nolint:errcheck // the same
+	os.Remove(dir + lockSuffix) // the same
 	if lock, ok := dirLocks.LoadAndDelete(dir); ok {
 		lock.(*os.File).Close()
 	}

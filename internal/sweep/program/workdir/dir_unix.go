@@ -18,7 +18,7 @@ func createLock(path string) *os.File {
 		return nil
 	}
 	if syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB) == nil {
-		f.WriteString(lockText) //nolint:errcheck // without it the directory only stays after a kill
+		f.WriteString(lockText) // without it the directory only stays after a kill
 	}
 	return f
 }
