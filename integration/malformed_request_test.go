@@ -3,7 +3,6 @@ package integration
 import (
 	"bytes"
 	"encoding/binary"
-	"flag"
 	"fmt"
 	"math"
 	"net"
@@ -15,6 +14,7 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
+	"github.com/fencepostmq/fencepost/internal/testkit/savedtext"
 	"github.com/fencepostmq/fencepost/internal/wire"
 	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -205,8 +205,6 @@ func gzipBomb() []byte {
 	return fixture.NewRawBatch(1, make([]byte, 300<<20), fixture.WithCodec(fixture.Gzip))
 }
 
-var update = flag.Bool("update", false, "write the table of malformed requests in docs/apis.md#limits")
-
 // TestMalformedRequestPage compares the table in docs/apis.md#limits with malformedRequests.
 func TestMalformedRequestPage(t *testing.T) {
 	want := "| limit | if it is exceeded |\n|---|---|\n"
@@ -215,7 +213,7 @@ func TestMalformedRequestPage(t *testing.T) {
 			want += row
 		}
 	}
-	if err := fixture.CheckGenerated("../docs/apis.md", "malformed requests", want, *update); err != nil {
+	if err := fixture.CheckGenerated("../docs/apis.md", "malformed requests", want, *savedtext.Update); err != nil {
 		t.Error(err)
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
+	"github.com/fencepostmq/fencepost/internal/testkit/savedtext"
 )
 
 // differences lists every difference to Apache Kafka that is intended. docs/apis.md#differences
@@ -369,7 +370,7 @@ func reportStale(t *testing.T) {
 
 // TestDifferencesPage compares docs/apis.md#differences with the list.
 func TestDifferencesPage(t *testing.T) {
-	if err := fixture.CheckGenerated("../../docs/apis.md", "differences", differencesPage(), *update); err != nil {
+	if err := fixture.CheckGenerated("../../docs/apis.md", "differences", differencesPage(), *savedtext.Update); err != nil {
 		t.Error(err)
 	}
 }

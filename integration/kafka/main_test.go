@@ -38,7 +38,6 @@ const version = "4.4.0"
 
 var (
 	record     = flag.Bool("record", false, "update the recording from the live broker")
-	update     = flag.Bool("update", false, "write docs/apis.md#differences")
 	operations = flag.Int("operations", 50_000, "operations of the random comparison")
 )
 

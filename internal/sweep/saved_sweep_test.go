@@ -22,6 +22,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/program/process"
 	"github.com/fencepostmq/fencepost/internal/sweep/report"
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
+	"github.com/fencepostmq/fencepost/internal/testkit/savedtext"
 	"github.com/fencepostmq/fencepost/kafkatest"
 	gocmp "github.com/google/go-cmp/cmp"
 )
@@ -30,7 +31,6 @@ import (
 
 var (
 	record = flag.Bool("record", false, "run the programs of integration/service again, and save their recordings")
-	update = flag.Bool("update", false, "save the reports")
 )
 
 // A recordedSweep is a sweep of a program of integration/service. testdata/NAME.jsonl.gz has its runs, and testdata/NAME.txt its report.
@@ -237,7 +237,7 @@ func (s *recordedSweep) checkReport(t *testing.T, r *result.Result) {
 			t.Errorf("the report does not have %q", words)
 		}
 	}
-	if *record || *update {
+	if *record || *savedtext.Update {
 		if err := os.WriteFile(golden, text.Bytes(), 0o644); err != nil {
 			t.Fatal(err)
 		}

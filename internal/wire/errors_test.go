@@ -1,7 +1,6 @@
 package wire
 
 import (
-	"flag"
 	"fmt"
 	"os"
 	"reflect"
@@ -9,12 +8,11 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/fencepostmq/fencepost/internal/testkit/savedtext"
 	"github.com/google/go-cmp/cmp"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
-
-var update = flag.Bool("update", false, "rewrite testdata/error_responses.txt")
 
 // errorCode is the code that the tests use.
 var errorCode = kerr.NotLeaderForPartition.Code
@@ -42,7 +40,7 @@ func TestErrorResponse(t *testing.T) {
 		flush(api.Max + 1)
 	}
 	const file = "testdata/error_responses.txt"
-	if *update {
+	if *savedtext.Update {
 		if err := os.WriteFile(file, []byte(b.String()), 0o644); err != nil {
 			t.Fatal(err)
 		}

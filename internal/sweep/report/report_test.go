@@ -3,7 +3,6 @@ package report
 import (
 	"encoding/json"
 	"encoding/xml"
-	"flag"
 	"fmt"
 	"html"
 	"os"
@@ -19,6 +18,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/program/logs"
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
+	"github.com/fencepostmq/fencepost/internal/testkit/savedtext"
 	"github.com/google/go-cmp/cmp"
 )
 
@@ -30,8 +30,6 @@ func written(t *testing.T, r *result.Result, format Format, color bool) string {
 	}
 	return s.String()
 }
-
-var update = flag.Bool("update", false, "rewrite the golden files in testdata")
 
 func TestGolden(t *testing.T) {
 	for name, r := range results() {
@@ -45,7 +43,7 @@ func TestGolden(t *testing.T) {
 func golden(t *testing.T, name, got string) {
 	t.Helper()
 	file := filepath.Join("testdata", name)
-	if *update {
+	if *savedtext.Update {
 		os.WriteFile(file, []byte(got), 0o644) // ReadFile tells
 	}
 	want, err := os.ReadFile(file)

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
+	"github.com/fencepostmq/fencepost/internal/testkit/savedtext"
 )
 
 // This file counts the saved results, without any sweep. A verdict that varies counts as the mistake.
@@ -117,7 +118,7 @@ func percent(n, of int) float64 { return math.Round(100 * float64(n) / float64(o
 
 // publish checks the part of a page that matches a pattern, or writes it with -update.
 func publish(t *testing.T, page, pattern, want string) {
-	if err := fixture.CheckMatch(page, "("+pattern+")", want, *update); err != nil {
+	if err := fixture.CheckMatch(page, "("+pattern+")", want, *savedtext.Update); err != nil {
 		t.Error(err)
 	}
 }

@@ -18,7 +18,7 @@ import (
 // This file sweeps the seeds of a model, and compares each with its saved result.
 
 var (
-	update     = flag.Bool("update", false, "save the result of each seed that runs, and print what got better and what got worse")
+	accept     = flag.Bool("accept", false, "save the result of each seed that runs, and print what got better and what got worse")
 	runsOfSeed = flag.Int("runs", 1, "sweep each seed so often, to find the results that vary")
 )
 
@@ -34,7 +34,7 @@ type simulation struct {
 	seeds       int
 
 	maxWrongPasses, maxCorrectFails int       // among those seeds
-	never                           []mistake // for any seed, also with -update
+	never                           []mistake // for any seed, also with -accept
 }
 
 // A sweeper sweeps the program of a seed.
@@ -44,7 +44,7 @@ func (m simulation) file() string { return "testdata/" + m.name + ".txt" }
 
 func (m simulation) read(t *testing.T) *savedResults {
 	data, err := os.ReadFile(m.file())
-	if err != nil && !(*update && errors.Is(err, fs.ErrNotExist)) {
+	if err != nil && !(*accept && errors.Is(err, fs.ErrNotExist)) {
 		t.Fatal(err)
 	}
 	saved, err := parseSaved(string(data))
@@ -65,7 +65,7 @@ func (m simulation) run(t *testing.T, sweep sweeper) {
 		results[seed] = got
 		return true
 	})
-	if *update {
+	if *accept {
 		m.save(t, saved, results)
 	}
 }
@@ -83,14 +83,14 @@ func (m simulation) sweepSeed(t *testing.T, seed uint64, saved facts, sweep swee
 	for n := 0; n < replays && len(changesOf(saved, got)) > 0; n++ {
 		got = merged(got, m.sweepOnce(t, seed, sweep))
 	}
-	if *update {
+	if *accept {
 		return got
 	}
 	for _, c := range changesOf(saved, got) {
-		t.Errorf("seed %d: %s (%s); to see it, or with -update to accept it: %s -v", seed, c, c.direction(), simtest.Command(t, seed))
+		t.Errorf("seed %d: %s (%s); to see it, or with -accept to accept it: %s -v", seed, c, c.direction(), simtest.Command(t, seed))
 	}
 	for _, c := range newlyVarying(saved, got) {
-		t.Logf("seed %d varies, and -update marks that: %s", seed, c)
+		t.Logf("seed %d varies, and -accept marks that: %s", seed, c)
 	}
 	return got
 }

@@ -1,4 +1,4 @@
-// Package tier decides which tests run. FENCEPOST_TESTS chooses one of three tiers, and each includes those before it.
+// Package tier decides which tests run. FENCEPOST_TESTS chooses one of four tiers, and each includes those before it.
 package tier
 
 import (
@@ -19,11 +19,13 @@ const (
 	Default Tier = iota
 	// EndToEnd adds real sweeps, databases, other clients, the browser and the manual's commands. .ci/run sets it.
 	EndToEnd
-	// Full adds the long variants, and has random seeds. .ci/full sets it.
+	// Full adds longer variants, and has random seeds. The gates of .ci/full set it.
 	Full
+	// Weekly adds the variants that would make a gate too slow. ".ci/full weekly" sets it.
+	Weekly
 )
 
-var names = []string{"default", "e2e", "full"}
+var names = []string{"default", "e2e", "full", "weekly"}
 
 func (t Tier) String() string { return names[t] }
 

@@ -44,9 +44,9 @@ func TestRequire(t *testing.T) {
 }
 
 func TestNeed(t *testing.T) {
-	for value, last := range map[string]Tier{"": Default, "default": Default, "e2e": EndToEnd, "full": Full} {
+	for value, last := range map[string]Tier{"": Default, "default": Default, "e2e": EndToEnd, "full": Full, "weekly": Weekly} {
 		t.Setenv(Variable, value)
-		for _, tier := range []Tier{Default, EndToEnd, Full} {
+		for _, tier := range []Tier{Default, EndToEnd, Full, Weekly} {
 			var got fakeT
 			Need(&got, tier)
 			if (got.skip != "") != (tier > last) {
