@@ -40,7 +40,7 @@ func TestInGo(t *testing.T) {
 		Doubts:   []Doubt{{Kind: DoubtAborted, DecidedBy: byRecords("orders").text}},
 	}}}
 	before, got := report.String(), InGo(report).String()
-	for _, want := range []string{`kafkatest.Topic("old--records", 1)`, `value "ls --ordered"`, `kafkatest.Expect("at-least-once")`, `decided by kafkatest.ExpectRecords("orders", N)`} {
+	for _, want := range []string{`kafkatest.Topic("old--records", 1)`, `value "ls --ordered"`, `kafkatest.Expect("at-least-once")`, `kafkatest.ExpectRecords("orders", N)`} {
 		if !strings.Contains(got, want) {
 			t.Errorf("want %s in:\n%s", want, got)
 		}

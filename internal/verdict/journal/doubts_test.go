@@ -1,10 +1,13 @@
 package journal
 
 import (
+	"slices"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/testkit/savedtext"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -36,27 +39,24 @@ func TestDecidedBy(t *testing.T) {
 			s.peer("service").commitInput("billing", committed)
 		}
 	}
-	const (
-		byBoth = "--records b=N and --records orders=N with the right number"
-		orElse = ", or --identity key if each record has its own key, or --expect at-least-once if duplicates are harmless"
-	)
+	byBoth := []string{"--records b=N", "--records orders=N", "--identity key", "--expect at-least-once"}
 	type records = map[string]uint64
 	for name, c := range map[string]struct {
-		play func(*setup)
-		q    verdict.Query
-		kind verdict.DoubtKind
-		want string // "" for no such doubt
+		play   func(*setup)
+		q      verdict.Query
+		kind   verdict.DoubtKind
+		isOpen bool     // the verdict has such a doubt
+		flags  []string // that decide it
 	}{
-		"a gap":              {gap, verdict.Query{}, verdict.DoubtGap, "--records orders=N with the right number"},
-		"a gap, and too few": {gap, verdict.Query{Records: records{"orders": 3}}, verdict.DoubtGap, ""},
-		"a gap, and duplicates": {gap, verdict.Query{Records: records{"orders": 1}, Expect: verdict.PromiseAtLeastOnce}, verdict.DoubtGap,
-			"a check of your own that each record is stored, because a duplicate may take the place of a lost one in the count"},
+		"a gap":                 {gap, verdict.Query{}, verdict.DoubtGap, true, []string{"--records orders=N"}},
+		"a gap, and too few":    {gap, verdict.Query{Records: records{"orders": 3}}, verdict.DoubtGap, false, nil},
+		"a gap, and duplicates": {gap, verdict.Query{Records: records{"orders": 1}, Expect: verdict.PromiseAtLeastOnce}, verdict.DoubtGap, true, nil},
 		"equal records, and too few": {func(s *setup) { s.peer("c").send(plain("o=v")); s.peer("d").send(plain("o=v")) },
-			verdict.Query{Records: records{"orders": 3}}, verdict.DoubtEqual, "the wrong count, above"},
-		"two inputs":               {replay(10), verdict.Query{}, verdict.DoubtReadAgain, byBoth + orElse},
-		"two inputs, one number":   {replay(10), verdict.Query{Records: records{"orders": 2}}, verdict.DoubtReadAgain, byBoth + orElse},
-		"two inputs, both numbers": {replay(10), verdict.Query{Records: records{"orders": 2, "b": 1}}, verdict.DoubtReadAgain, ""},
-		"a lag":                    {replay(5), verdict.Query{Records: records{"orders": 2, "b": 1}}, verdict.DoubtReadAgain, byBoth + " once the group has no lag" + orElse},
+			verdict.Query{Records: records{"orders": 3}}, verdict.DoubtEqual, true, nil},
+		"two inputs":               {replay(10), verdict.Query{}, verdict.DoubtReadAgain, true, byBoth},
+		"two inputs, one number":   {replay(10), verdict.Query{Records: records{"orders": 2}}, verdict.DoubtReadAgain, true, byBoth},
+		"two inputs, both numbers": {replay(10), verdict.Query{Records: records{"orders": 2, "b": 1}}, verdict.DoubtReadAgain, false, nil},
+		"a lag":                    {replay(5), verdict.Query{Records: records{"orders": 2, "b": 1}}, verdict.DoubtReadAgain, true, byBoth},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -67,15 +67,19 @@ func TestDecidedBy(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				got := ""
-				for _, d := range r.Topics[0].Doubts {
-					if d.Kind == c.kind {
-						got = d.DecidedBy
-					}
+				i := slices.IndexFunc(r.Topics[0].Doubts, func(d verdict.Doubt) bool { return d.Kind == c.kind })
+				if (i >= 0) != c.isOpen {
+					t.Fatalf("want the doubt %s: %v, got:\n%s", c.kind, c.isOpen, r)
 				}
-				if got != c.want {
-					t.Errorf("got %q, want %q:\n%s", got, c.want, r)
+				if !c.isOpen {
+					return
 				}
+				got := r.Topics[0].Doubts[i].DecidedBy
+				lacks := func(flag string) bool { return !strings.Contains(got, flag) }
+				if slices.ContainsFunc(c.flags, lacks) || strings.Count(got, "--") != len(c.flags) {
+					t.Errorf("got %q, want just the flags %q", got, c.flags)
+				}
+				savedtext.Check(t, "", got)
 			})
 		})
 	}

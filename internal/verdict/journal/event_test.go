@@ -155,10 +155,7 @@ func TestEventWithoutErrorMessage(t *testing.T) {
 	if want := (Result{OutOfOrder, -1, "OUT_OF_ORDER_SEQUENCE_NUMBER"}); e.Result != want {
 		t.Errorf("%+v, want %+v", e.Result, want)
 	}
-	s.wantVerdict(`
-orders is not exactly once (seed 0)
-  missing  value "v" was rejected with OUT_OF_ORDER_SEQUENCE_NUMBER and never stored
-    to do: check the result of each send, and return its error; leave retries to the client`)
+	s.wantVerdict(t, "not_exactly_once missing")
 }
 
 // A fault rule rejects one partition of a request. The response then has another order than the

@@ -2,9 +2,11 @@ package journal
 
 import (
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/testkit/savedtext"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 )
 
@@ -39,12 +41,13 @@ func TestExpiredOnArrival(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			var notes, topics []string
+			var topics []string // each has one note
 			if c.isNoted {
-				notes, topics = []string{"2 records were " + verdict.ExpiredText}, []string{"events"}
+				topics = []string{"events"}
+				savedtext.Check(t, "note", strings.Join(r.Topics[0].Notes, "\n"))
 			}
-			if !r.State.Passed() || !slices.Equal(r.Topics[0].Notes, notes) || !slices.Equal(s.journal.ExpiredTopics(), topics) {
-				t.Errorf("want a pass with the notes %q, and the topics %q, got %q:\n%s", notes, topics, s.journal.ExpiredTopics(), r.String())
+			if !r.State.Passed() || len(r.Topics[0].Notes) != len(topics) || !slices.Equal(s.journal.ExpiredTopics(), topics) {
+				t.Errorf("want a pass with a note on the topics %q, got %q:\n%s", topics, s.journal.ExpiredTopics(), r.String())
 			}
 		})
 	}

@@ -2,11 +2,13 @@ package journal
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/testkit/savedtext"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/fencepostmq/fencepost/internal/wire"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -53,14 +55,20 @@ func (p *peer) commitAs(group, member string, generation int32, offset int64) {
 	}}})
 }
 
-// wantReport compares the text of the final verdict on all topics.
-func (s *setup) wantReport(q verdict.Query, want string) {
-	s.t.Helper()
+// wantReport compares the final verdict with the name and the outline of each topic, and with a saved text of t.
+func (s *setup) wantReport(t testing.TB, label string, q verdict.Query, want string) verdict.Report {
+	t.Helper()
 	q.Final = true
-	r, err := s.journal.Verdict(s.t.Context(), q)
-	if got := strings.TrimSpace(r.String()); err != nil || got != strings.TrimSpace(want) {
-		s.t.Errorf("error %v, verdict:\n%s\nwant:\n%s", err, got, strings.TrimSpace(want))
+	r, err := s.journal.Verdict(t.Context(), q)
+	var topics []string
+	for _, v := range r.Topics {
+		topics = append(topics, v.Name+" "+outline(v))
 	}
+	if got := strings.Join(topics, "; "); err != nil || got != want {
+		t.Errorf("got %q and error %v, want %q:\n%s", got, err, want, r)
+	}
+	savedtext.Check(t, label, r.String())
+	return r
 }
 
 // histories are played with every batch hashed at once, and with all but the first left to the log.
@@ -82,7 +90,7 @@ func TestGroups(t *testing.T) {
 		name, rule string
 		q          verdict.Query
 		play       func(s *setup, p *peer)
-		want       string
+		want       string // see wantReport
 	}{
 		{"a consumer stalls", "", verdict.Query{}, func(s *setup, p *peer) {
 			s.journal.Declare("a")
@@ -90,50 +98,25 @@ func TestGroups(t *testing.T) {
 			p.join("billing")
 			p.fetch("a", 0, 1)
 			p.commitInput("billing", 1)
-		}, `
-orders is exactly once: 1 record in 1 batch
-group "billing" consumed 1 record of a: 0 read again, 0 skipped, lag 9
-note: topic audit was declared, and stayed empty`},
-		{"a restart writes its output again", "", verdict.Query{}, func(s *setup, _ *peer) { restart(s, "o-1=v", "o-1=v") }, `
-a has no finding: it was only read
-  doubt  10 records were sent to group "billing" twice, and may have been processed twice
-    decided by --records orders=N with the right number, or --identity orders:key if each record has its own key, or --expect at-least-once if duplicates are harmless
-orders is UNDECIDED (seed 0): 3 records in 3 batches
-  probably duplicated  offsets 1 and 2 hold key "o-1": probably written again after a consumer group read its input again
-    to do: commit the offsets in one transaction with the output, or make the output safe to repeat; if the application writes equal records, --identity tells them apart
-    decided by --records orders=N with the right number, or --identity orders:key if each record has its own key, or --expect at-least-once if duplicates are harmless
-group "billing" consumed 10 records of a: 10 read again after a restart or a rebalance, 0 skipped, lag 0`},
-		{"a doubt fails a strict verdict", "", verdict.Query{Strict: true, Topics: []string{"a"}}, func(s *setup, _ *peer) { restart(s, "o-1=v", "o-1=w") }, `
-a fails the strict check (seed 0): it is exactly once unless input was processed twice
-  doubt  10 records were sent to group "billing" twice, and may have been processed twice
-    decided by --records orders=N with the right number, or --identity orders:key if each record has its own key, or --expect at-least-once if duplicates are harmless
-group "billing" consumed 10 records of a: 10 read again after a restart or a rebalance, 0 skipped, lag 0`},
+		}, "orders exactly_once"},
+		{"a restart writes its output again", "", verdict.Query{}, func(s *setup, _ *peer) { restart(s, "o-1=v", "o-1=v") }, "a exactly_once doubt=read_again; orders undecided probably_duplicated"},
+		{"a doubt fails a strict verdict", "", verdict.Query{Strict: true, Topics: []string{"a"}}, func(s *setup, _ *peer) { restart(s, "o-1=v", "o-1=w") }, "a not_exactly_once doubt=read_again"},
 		{"at least once has no doubt about duplicates", "", verdict.Query{Strict: true, Expect: verdict.PromiseAtLeastOnce},
-			func(s *setup, _ *peer) { restart(s, "o-1=v", "o-1=w") }, `
-orders is exactly once: 3 records in 3 batches
-group "billing" consumed 10 records of a: 10 read again after a restart or a rebalance, 0 skipped, lag 0`},
+			func(s *setup, _ *peer) { restart(s, "o-1=v", "o-1=w") }, "orders exactly_once"},
 		{"a member of a Streams group takes over", "", verdict.Query{Expect: verdict.PromiseAtLeastOnce}, func(_ *setup, p *peer) {
 			p.join("billing")
 			p.fetchInput(0)
 			<-time.After(time.Millisecond)
 			p.handle(&kmsg.StreamsGroupHeartbeatRequest{Group: "billing"})
 			p.fetchInput(0)
-		}, `
-orders is exactly once: 1 record in 1 batch
-group "billing" consumed 10 records of a: 10 read again after a restart or a rebalance, 0 skipped, lag 10`},
+		}, "orders exactly_once"},
 		{"a reset skips input", "error OFFSET_OUT_OF_RANGE before fetch nth=2", verdict.Query{}, func(_ *setup, p *peer) {
 			p.join("billing")
 			p.fetch("a", 0, 1)
 			p.fetchInput(1)
 			p.fetchInput(10)
 			p.commitInput("billing", 10)
-		}, `
-a is not exactly once (seed 0)
-  skipped  group "billing" committed 9 records that it was never sent, at offsets 1 to 9 of partition 0: it got OFFSET_OUT_OF_RANGE, and went on at a later offset
-    caused by "error OFFSET_OUT_OF_RANGE before fetch nth=2"
-    to do: set auto.offset.reset to earliest, or to none and handle the error
-orders is exactly once: 1 record in 1 batch
-group "billing" consumed 1 record of a: 0 read again, 9 skipped, lag 0`},
+		}, "a not_exactly_once skipped; orders exactly_once"},
 		{"a reset in one of two groups with one client id", "error OFFSET_OUT_OF_RANGE before fetch nth=3", verdict.Query{Topics: []string{"a"}}, func(s *setup, p *peer) {
 			other := s.peer("service")
 			p.join("billing")
@@ -144,12 +127,7 @@ group "billing" consumed 1 record of a: 0 read again, 9 skipped, lag 0`},
 			other.fetchInput(10)
 			p.fetchInput(1)
 			p.commitInput("billing", 10)
-		}, `
-a is UNDECIDED (seed 0): it was only read
-  doubt  9 records were never sent to group "billing", which went past them, unless they were counted for another group with the same client id
-    decided by --records orders=N with the right number
-group "audit" consumed 10 records of a: 0 read again, 0 skipped, lag 10
-group "billing" consumed 1 record of a: 0 read again, 9 skipped, lag 0`},
+		}, "a undecided doubt=passed"},
 		{"a reset after another group with the client id has ended", "error OFFSET_OUT_OF_RANGE before fetch nth=3", verdict.Query{Topics: []string{"a"}}, func(s *setup, p *peer) {
 			p.join("audit")
 			p.fetchInput(0)
@@ -160,39 +138,25 @@ group "billing" consumed 1 record of a: 0 read again, 9 skipped, lag 0`},
 			p.fetchInput(1)
 			p.fetchInput(10)
 			p.commitInput("billing", 10)
-		}, `
-a is not exactly once (seed 0)
-  skipped  group "billing" committed 9 records that it was never sent, at offsets 1 to 9 of partition 0: it got OFFSET_OUT_OF_RANGE, and went on at a later offset
-    caused by "error OFFSET_OUT_OF_RANGE before fetch nth=3"
-    to do: set auto.offset.reset to earliest, or to none and handle the error
-group "audit" consumed 10 records of a: 0 read again, 0 skipped, lag 0
-group "billing" consumed 1 record of a: 0 read again, 9 skipped, lag 0`},
+		}, "a not_exactly_once skipped"},
 		{"a lost response is not a read", "disconnect after fetch", verdict.Query{}, func(s *setup, p *peer) {
 			p.join("billing")
 			p.fetchInput(0)
 			s.peer("service").fetchInput(0)
-		}, `
-orders is exactly once: 1 record in 1 batch
-group "billing" consumed 10 records of a: 0 read again, 0 skipped, lag 10`},
+		}, "orders exactly_once"},
 		{"the first fetch is lost", "disconnect before fetch", verdict.Query{Topics: []string{"a"}}, func(s *setup, p *peer) {
 			p.join("billing")
 			p.fetchInput(0)
 			p = s.peer("service")
 			p.fetchInput(10)
 			p.commitInput("billing", 10)
-		}, `
-a is UNDECIDED (seed 0): it was only read
-  doubt  10 records were never sent to group "billing", which went past them: after a seek, or after retention had removed them
-    decided by --records orders=N with the right number
-group "billing" consumed 0 records of a: 0 read again, 10 skipped, lag 0`},
+		}, "a undecided doubt=passed"},
 		{"a consumer that asks for no offset counts from its first commit", "", verdict.Query{}, func(_ *setup, p *peer) {
 			p.fetch("a", 5, 1)
 			p.commitInput("billing", 6)
 			p.fetchInput(6)
 			p.commitInput("billing", 10)
-		}, `
-orders is exactly once: 1 record in 1 batch
-group "billing" consumed 4 records of a: 0 read again, 0 skipped, lag 0`},
+		}, "orders exactly_once"},
 		{"a member commits before it fetches, and then seeks", "", verdict.Query{Topics: []string{"a"}}, func(_ *setup, p *peer) {
 			commit := p.member("billing")
 			commit(0)
@@ -201,36 +165,26 @@ group "billing" consumed 4 records of a: 0 read again, 0 skipped, lag 0`},
 			}
 			p.fetchInput(6)
 			commit(10)
-		}, `
-a is exactly once unless a consumer group skipped input by mistake: it was only read
-  doubt  6 records were never sent to group "billing", which went past them: after a seek, or after retention had removed them
-    decided by --records orders=N with the right number
-group "billing" consumed 4 records of a: 0 read again, 6 skipped, lag 0`},
+		}, "a exactly_once doubt=passed"},
 		{"a member begins at its first commit", "", verdict.Query{Strict: true}, func(_ *setup, p *peer) {
 			commit := p.member("billing")
 			commit(6)
 			p.fetchInput(6)
 			commit(10)
-		}, `
-orders is exactly once: 1 record in 1 batch
-group "billing" consumed 4 records of a: 0 read again, 0 skipped, lag 0`},
+		}, "orders exactly_once"},
 		{"an admin tool moves a group that has only committed", "", verdict.Query{Strict: true}, func(s *setup, p *peer) {
 			p.member("billing")(0)
 			<-time.After(time.Minute) // the session of the member ends
 			s.peer("tool").commitInput("billing", 6)
 			p.fetchInput(6)
-		}, `
-orders is exactly once: 1 record in 1 batch
-group "billing" consumed 4 records of a: 0 read again, 0 skipped, lag 4`},
+		}, "orders exactly_once"},
 		{"a member that asks for no offset has fetched more than it commits", "", verdict.Query{Strict: true}, func(_ *setup, p *peer) {
 			commit := p.member("billing")
 			p.fetchInput(0)
 			commit(3)
 			p.fetchInput(10)
 			commit(10)
-		}, `
-orders is exactly once: 1 record in 1 batch
-group "billing" consumed 0 records of a: 0 read again, 0 skipped, lag 0`},
+		}, "orders exactly_once"},
 		{"three consumers with one client id", "", verdict.Query{}, func(s *setup, p *peer) {
 			other := s.peer("service")
 			p.join("billing")
@@ -240,10 +194,7 @@ group "billing" consumed 0 records of a: 0 read again, 0 skipped, lag 0`},
 			p.commitInput("billing", 10)
 			other.commitInput("audit", 10)
 			s.peer("service").fetchInput(0) // without a group
-		}, `
-orders is exactly once: 1 record in 1 batch
-group "audit" consumed 10 records of a: 0 read again, 0 skipped, lag 0
-group "billing" consumed 10 records of a: 0 read again, 0 skipped, lag 0`},
+		}, "orders exactly_once"},
 	} {
 		for name, o := range histories {
 			t.Run(tt.name+", "+name, func(t *testing.T) {
@@ -256,7 +207,7 @@ group "billing" consumed 10 records of a: 0 read again, 0 skipped, lag 0`},
 					p.preload("a", 10)
 					p.send(plain("first"))
 					tt.play(s, p)
-					s.wantReport(tt.q, tt.want)
+					s.wantReport(variant{t, "TestGroups"}, tt.name, tt.q, tt.want)
 				})
 			})
 		}
@@ -273,7 +224,8 @@ func TestGroupEventsAreFolded(t *testing.T) {
 		p.fetch("a", offset, 1)
 		p.commitInput("billing", offset+1)
 	}
-	s.wantReport(verdict.Query{}, `
-no batch was produced
-group "billing" consumed 290 records of a: 0 read again, 0 skipped, lag 10`)
+	r := s.wantReport(t, "", verdict.Query{}, "")
+	if want := []verdict.Group{{Name: "billing", Topic: "a", Consumed: 290, Lag: 10}}; !slices.Equal(r.Groups, want) {
+		t.Errorf("got the groups %v, want %v", r.Groups, want)
+	}
 }

@@ -5,11 +5,13 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/broker"
 	"github.com/fencepostmq/fencepost/internal/fault"
 	"github.com/fencepostmq/fencepost/internal/producer"
 	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
+	"github.com/fencepostmq/fencepost/internal/testkit/savedtext"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/fencepostmq/fencepost/internal/wire"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -174,10 +176,32 @@ func (s *setup) verdict() verdict.Topic {
 	return r.Topics[0]
 }
 
-// wantVerdict compares the text of the verdict on orders.
-func (s *setup) wantVerdict(want string) {
-	s.t.Helper()
-	if got := strings.TrimSpace(s.verdict().String()); got != strings.TrimSpace(want) {
-		s.t.Errorf("verdict:\n%s\nwant:\n%s", got, strings.TrimSpace(want))
+// outline returns the state of a topic, and the kind of each finding and doubt.
+func outline(v verdict.Topic) string {
+	words := []string{string(v.State)}
+	for _, f := range v.Findings {
+		words = append(words, string(f.Kind))
 	}
+	for _, d := range v.Doubts {
+		words = append(words, "doubt="+string(d.Kind))
+	}
+	return strings.Join(words, " ")
 }
+
+// wantVerdict compares the verdict on orders with an outline, and with the saved text of t.
+func (s *setup) wantVerdict(t testing.TB, want string) {
+	t.Helper()
+	v := s.verdict()
+	if got := outline(v); got != want {
+		t.Errorf("got %q, want %q:\n%s", got, want, v)
+	}
+	savedtext.Check(t, "", v.String())
+}
+
+// A variant is one of several subtests that share a saved text, because they must have the same verdict.
+type variant struct {
+	testing.TB
+	shared string // the name of the text
+}
+
+func (v variant) Name() string { return v.shared }

@@ -7,13 +7,15 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/testkit/savedtext"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/fencepostmq/fencepost/internal/wire"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // eachWay runs a test in virtual time: with each way to keep the history, and with markers that are reported or inferred.
-func eachWay(t *testing.T, rules []string, test func(t *testing.T, s *setup)) {
+func eachWay(t *testing.T, rules []string, test func(t testing.TB, s *setup)) {
+	shared := t.Name()
 	for name, o := range histories {
 		for _, o.SeesMarkers = range []bool{true, false} {
 			t.Run(fmt.Sprintf("%s, sees markers: %v", name, o.SeesMarkers), func(t *testing.T) {
@@ -23,7 +25,7 @@ func eachWay(t *testing.T, rules []string, test func(t *testing.T, s *setup)) {
 						s.broker.OnMarker(s.journal.Marker)
 					}
 					s.peer("c").sendTo("audit", 0, plain("first").raw())
-					test(t, s)
+					test(variant{t, shared}, s)
 				})
 			})
 		}
@@ -32,7 +34,7 @@ func eachWay(t *testing.T, rules []string, test func(t *testing.T, s *setup)) {
 
 // A delayed commit ends the next transaction, whose abort then fails.
 func TestLateCommit(t *testing.T) {
-	eachWay(t, []string{"delay 1s before end_txn"}, func(_ *testing.T, s *setup) {
+	eachWay(t, []string{"delay 1s before end_txn"}, func(t testing.TB, s *setup) {
 		p := s.peer("c")
 		commit := p.writeOutput("tx", "wanted", "", 0)
 		commit.Version = 4
@@ -44,37 +46,27 @@ func TestLateCommit(t *testing.T) {
 		abort := *commit
 		abort.Commit = false
 		p.handle(&abort)
-		s.wantVerdict(`
-orders is not exactly once (seed 0)
-  commit unconfirmed  offset 2 holds key "unwanted", but the client does not know: a delayed commit of the transaction before ended this one, and its abort then failed with INVALID_TXN_STATE
-    caused by "delay 1s before end_txn"
-    to do: use a client with transaction version 2 (KIP-890)`)
+		s.wantVerdict(t, "not_exactly_once commit_unconfirmed")
 	})
 }
 
 func TestOpenTransaction(t *testing.T) {
-	eachWay(t, nil, func(_ *testing.T, s *setup) {
+	eachWay(t, nil, func(t testing.TB, s *setup) {
 		p := s.peer("c")
 		p.handle(p.writeOutput("tx", "o-0", "", 0))
 		p.writeOutput("tx", "o-1 o-2", "", 0)
 		p.send(plain("later"))
-		s.wantVerdict(`
-orders is not exactly once (seed 0)
-  never committed  2 records, key "o-1" to key "o-2", of transaction "tx", which is still open
-    to do: commit or abort each transaction before the program ends, and before it times out
-  note  transaction "tx" is open since offset 2 of partition 0, and hides 1 later record from consumers with read_committed`)
+		s.wantVerdict(t, "not_exactly_once never_committed")
 	})
 }
 
 func TestReadOfAbortedRecords(t *testing.T) {
-	eachWay(t, nil, func(_ *testing.T, s *setup) {
+	eachWay(t, nil, func(t testing.TB, s *setup) {
 		p := s.peer("c")
 		p.abortOutput("tx", "o-0", "")
 		p.handle(p.writeOutput("tx", "o-1", "", 0))
 		s.peer("reader").fetch("orders", 0, 1<<20)
-		s.wantVerdict(`
-orders is exactly once: 2 records in 2 batches, 1 record aborted
-  note  consumer "reader" may have read aborted records: it needs isolation.level=read_committed`)
+		s.wantVerdict(t, "exactly_once")
 	})
 }
 
@@ -88,9 +80,7 @@ func TestRemovedRun(t *testing.T) {
 	all.Mode = wire.Internal
 	s.journal.Handle(t.Context(), all)
 	p.handle(commit)
-	s.wantVerdict(`
-orders is pending: not everything could be judged
-  limit  transaction "tx" could not be judged, because its records cannot be read any more: keep the records until the verdict`)
+	s.wantVerdict(t, "pending")
 }
 
 // A long run keeps its findings, and its history stays within the limit.
@@ -130,9 +120,11 @@ func TestHistoryIsFull(t *testing.T) {
 			s.peer("c").send(plain(fmt.Sprint(i)))
 		}
 	}
-	if v := s.verdict(); v.State != verdict.Pending || !strings.Contains(v.String(), "limit  later records could not be judged") {
+	v := s.verdict()
+	if v.State != verdict.Pending || len(v.Limits) == 0 {
 		t.Error(v)
 	}
+	savedtext.Check(t, "limits", strings.Join(v.Limits, "\n"))
 }
 
 // The rest of a topic may equal that of a run without faults although a record was stored twice.

@@ -43,11 +43,7 @@ func TestEventsAfterDrop(t *testing.T) {
 			"#2 raw/1 orders-0 producer 1000 epoch 0 sequence 1: accepted at offset 1; response dropped",
 			"#3 raw/1 orders-0 producer 1000 epoch 0 sequence 2: accepted at offset 2; response dropped",
 		)
-		s.wantVerdict(`
-orders is not exactly once (seed 0)
-  unconfirmed  offsets 0 to 2 hold 3 records, value "0" to value "2", but the client does not know: its response was lost
-    caused by "drop after produce"
-    to do: check the result of each send, and return its error; a send that has failed may still be stored`)
+		s.wantVerdict(t, "not_exactly_once unconfirmed")
 	})
 }
 
@@ -60,11 +56,7 @@ func TestVerdictAfterCrash(t *testing.T) {
 	cancel()
 	reused := produceRequest(-1, map[wire.TopicPartition][]byte{{Topic: "orders"}: by(1000, 0, "o-1=v").raw()})
 	s.journal.Handle(crashed, p.request(reused))
-	s.wantVerdict(`
-orders is not exactly once (seed 0)
-  missing  key "o-1" was lost and never stored
-    caused by "disconnect after produce nth=2"
-    to do: check the result of each send, and return its error; leave retries to the client`)
+	s.wantVerdict(t, "not_exactly_once missing")
 }
 
 func TestAcrossReset(t *testing.T) {
@@ -164,7 +156,7 @@ func TestDoubtOnRestartedProgram(t *testing.T) {
 		}
 		v := s.verdict()
 		doubted := slices.ContainsFunc(v.Doubts, func(d verdict.Doubt) bool {
-			return d.Kind == verdict.DoubtEqual && strings.Contains(d.Text, `key "o-0"`)
+			return d.Kind == verdict.DoubtEqual && strings.Contains(d.Text, "o-0")
 		})
 		if hasFault := rules != nil; v.State != map[bool]verdict.State{false: verdict.ExactlyOnce, true: verdict.Undecided}[hasFault] || !doubted {
 			t.Errorf("rules %q: %s", rules, v)

@@ -3,12 +3,12 @@ package journal
 import (
 	"context"
 	"fmt"
-	"strings"
 	"testing"
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/broker"
 	"github.com/fencepostmq/fencepost/internal/datadir"
+	"github.com/fencepostmq/fencepost/internal/testkit/savedtext"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -39,8 +39,6 @@ func restarted(t *testing.T, o Options, before func(p *peer)) *setup {
 	return s
 }
 
-const sinceStart = "note: the verdict is only about the records since the broker's restart"
-
 func (s *setup) wantEqualToEarlier(records int) {
 	s.t.Helper()
 	r, _ := s.journal.Verdict(context.Background(), verdict.Query{Final: true})
@@ -56,11 +54,19 @@ func (s *setup) wantEqualToEarlier(records int) {
 }
 
 // wantFinished checks the verdict on a topic without new records.
-func (s *setup) wantFinished(retries string) {
-	s.t.Helper()
-	s.wantReport(verdict.Query{}, "orders is exactly once: 0 records in 0 batches"+retries+"\n"+sinceStart)
+func (s *setup) wantFinished(t *testing.T, retries uint64) {
+	t.Helper()
+	s.wantReport(t, "finished", verdict.Query{}, "orders exactly_once")
+	s.wantCounts(0, retries)
 	if r, _ := s.journal.Verdict(context.Background(), verdict.Query{}); !r.Produced() || !r.Stored() {
 		s.t.Errorf("got Produced %v and Stored %v", r.Produced(), r.Stored())
+	}
+}
+
+func (s *setup) wantCounts(records, retries uint64) {
+	s.t.Helper()
+	if c := s.verdict().Counts; c.Records != records || c.Duplicates != retries {
+		s.t.Errorf("got %+v, want %d records and %d recognized retries", c, records, retries)
 	}
 }
 
@@ -74,29 +80,27 @@ func numbered(prefix string, n int) (values []string) {
 func TestResume(t *testing.T) {
 	t.Run("without new records", func(t *testing.T) {
 		s := restarted(t, Options{}, func(p *peer) { p.send(plain("a")) })
-		s.wantReport(verdict.Query{}, "no batch was produced since the start")
+		s.wantReport(t, "", verdict.Query{}, "")
 	})
 	t.Run("an idempotent retry", func(t *testing.T) {
 		s := restarted(t, Options{}, func(p *peer) { p.send(by(7, 0, "a")) })
 		s.peer("c").send(by(7, 0, "a"))
-		s.wantFinished(", 1 retry recognized")
+		s.wantFinished(t, 1)
 		s.peer("c").send(by(7, 1, "b"))
-		s.wantReport(verdict.Query{}, "orders is exactly once: 1 record in 1 batch, 1 retry recognized\n"+sinceStart)
+		s.wantReport(t, "with a new record", verdict.Query{}, "orders exactly_once")
+		s.wantCounts(1, 1)
 	})
 	t.Run("a retry without idempotence, in another batch", func(t *testing.T) {
 		s := restarted(t, Options{}, func(p *peer) { p.send(plain("a", "b")) })
 		s.peer("c").send(plain("b", "c"))
-		s.wantReport(verdict.Query{}, `
-orders is UNDECIDED (seed 0): 2 records in 1 batch
-  doubt  1 record equals one from before the broker's restart: on purpose, or written twice? (value "b")
-    decided by --expect at-least-once if duplicates are harmless
-`+sinceStart)
+		s.wantReport(t, "", verdict.Query{}, "orders undecided doubt=before_restart")
 		if r, _ := s.journal.Verdict(t.Context(), verdict.Query{Final: true, Strict: true}); r.State != verdict.NotExactlyOnce {
 			t.Errorf("the strict verdict is:\n%s", r)
 		}
 		s.journal.Reset()
 		s.peer("c").send(plain("a"))
-		s.wantReport(verdict.Query{}, "orders is exactly once: 1 record in 1 batch")
+		s.wantReport(t, "after a reset", verdict.Query{}, "orders exactly_once")
+		s.wantCounts(1, 0)
 	})
 	t.Run("a new producer repeats a record in another partition", func(t *testing.T) {
 		s := restarted(t, Options{}, func(p *peer) { p.send(by(7, 0, "a")) })
@@ -127,9 +131,11 @@ orders is UNDECIDED (seed 0): 2 records in 1 batch
 		})
 		s.peer("c").send(plain(values...))
 		s.wantEqualToEarlier(tailRecords)
-		if got := s.verdict().Limits; len(got) != 1 || !strings.HasPrefix(got[0], "10 older records from before the broker's restart") {
-			t.Errorf("got the limits %q", got)
+		got := s.verdict().Limits
+		if len(got) != 1 {
+			t.Fatalf("got the limits %q", got)
 		}
+		savedtext.Check(t, "limit", got[0])
 	})
 }
 
@@ -150,8 +156,8 @@ func TestResumeFailedTransaction(t *testing.T) {
 		from int64
 		want string
 	}{
-		"the consumer goes back": {0, "orders is exactly once: 1 record in 1 batch"},
-		"the consumer goes on":   {5, "a transaction failed across the broker's restart, and its consumer group went on"},
+		"the consumer goes back": {0, "orders exactly_once"},
+		"the consumer goes on":   {5, "orders undecided doubt=aborted"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s, id := restartedInTransaction(t)
@@ -168,9 +174,7 @@ func TestResumeFailedTransaction(t *testing.T) {
 			p.writeRecord("tx", id, 0, 1, "-", "b")
 			p.sendOffset(end, "a", 10)
 			p.handle(&kmsg.EndTxnRequest{Version: 3, TransactionalID: "tx", ProducerID: id, Commit: true})
-			if r, _ := s.journal.Verdict(t.Context(), verdict.Query{Final: true}); !strings.Contains(r.String(), tt.want) {
-				t.Errorf("got %s, want %s", r, tt.want)
-			}
+			s.wantReport(t, "", verdict.Query{Topics: []string{"orders"}}, tt.want)
 		})
 	}
 }
@@ -179,15 +183,15 @@ func TestResumeTransaction(t *testing.T) {
 	t.Run("only its commit follows the start", func(t *testing.T) {
 		s, id := restartedInTransaction(t)
 		s.peer("c").handle(&kmsg.EndTxnRequest{Version: 3, TransactionalID: "tx", ProducerID: id, Commit: true})
-		s.wantFinished("")
+		s.wantFinished(t, 0)
 	})
 	for name, tt := range map[string]struct {
-		commit bool
-		equal  int
-		want   string
+		commit  bool
+		equal   int
+		aborted uint64
 	}{
-		"committed after the start": {true, 1, "2 records in 2 batches"},
-		"aborted after the start":   {false, 0, "2 records in 2 batches, 1 record aborted"},
+		"committed after the start": {true, 1, 0},
+		"aborted after the start":   {false, 0, 1},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s, id := restartedInTransaction(t)
@@ -196,8 +200,8 @@ func TestResumeTransaction(t *testing.T) {
 			p.handle(&kmsg.EndTxnRequest{Version: 3, TransactionalID: "tx", ProducerID: id, Commit: tt.commit})
 			p.send(plain("a"))
 			s.wantEqualToEarlier(tt.equal)
-			if got := s.verdict().String(); !strings.Contains(got, ": "+tt.want+"\n") {
-				t.Errorf("got %s, want %s", got, tt.want)
+			if c := s.verdict().Counts; c.Records != 2 || c.Batches != 2 || c.Aborted != tt.aborted {
+				t.Errorf("got %+v, want 2 records in 2 batches, and %d aborted", c, tt.aborted)
 			}
 		})
 	}

@@ -5,8 +5,10 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strings"
 	"testing"
 
+	"github.com/fencepostmq/fencepost/internal/testkit/savedtext"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/fencepostmq/fencepost/internal/wire"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -168,9 +170,10 @@ func TestProducerLimit(t *testing.T) {
 		t.Errorf("attempt %d of a forgotten producer's batch, want 1", got)
 	}
 	v, err := j.Verdict(ctx, verdict.Query{})
-	if want := "2 producers were forgotten because there were more than 32768: their retries may count as new batches"; err != nil || !slices.Contains(v.Limits, want) {
-		t.Errorf("limits %q, want %q", v.Limits, want)
+	if err != nil || len(v.Limits) == 0 {
+		t.Errorf("got error %v, want a limit:\n%s", err, v)
 	}
+	savedtext.Check(t, "limits", strings.Join(v.Limits, "\n"))
 }
 
 func TestAttemptWithoutProducerID(t *testing.T) {

@@ -7,12 +7,23 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
+	"github.com/fencepostmq/fencepost/internal/testkit/savedtext"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/fencepostmq/fencepost/internal/wire"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-const undecided = "orders is UNDECIDED"
+const undecided = "undecided"
+
+// uncommitted returns the state of a topic, or the first and the last record that were never committed.
+func uncommitted(v verdict.Topic) string {
+	for _, f := range v.Findings {
+		if f.Kind == verdict.NeverCommitted {
+			return strings.TrimSpace(f.First + " " + f.Last)
+		}
+	}
+	return string(v.State)
+}
 
 // A program filters its input, and does not read it again after a failed commit. Only the keys of the next transaction show whether it
 // kept that input in memory or skipped it.
@@ -20,7 +31,7 @@ func TestVerdictFilteredInput(t *testing.T) {
 	for _, tt := range []struct{ name, failed, next, want string }{
 		{"same keys with other values", "o-10 o-11", "o-10 o-11 o-20", undecided},
 		{"no keys", "- -", "- - -", undecided},
-		{"other keys", "o-10 o-11", "o-15 o-18 o-20", `never committed  2 records, key "o-10" to key "o-11"`},
+		{"other keys", "o-10 o-11", "o-15 o-18 o-20", `key "o-10" key "o-11"`},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			s := newSetup(t, Options{}, "error UNKNOWN_SERVER_ERROR before end_txn nth=2")
@@ -28,7 +39,7 @@ func TestVerdictFilteredInput(t *testing.T) {
 			p.handle(p.writeOutput("tx", "o-0", "first", 10))
 			p.handle(p.writeOutput("tx", tt.failed, "second", 12))
 			p.handle(p.writeOutput("tx", tt.next, "third", 22))
-			if v := s.verdict(); !strings.Contains(v.String(), tt.want) || v.Counts.Aborted != 2 {
+			if v := s.verdict(); uncommitted(v) != tt.want || v.Counts.Aborted != 2 {
 				t.Errorf("want %q and 2 aborted records: %s", tt.want, v)
 			}
 		})
@@ -42,9 +53,9 @@ func TestVerdictSkippedInputAfterRejectedAbort(t *testing.T) {
 		name, keys, want string
 		rules            []string
 	}{
-		{"a record is stored", "o-1 o-2", `key "o-1" to key "o-2", of transaction "tx", which was aborted after an error`, []string{reject + "3"}},
-		{"no record is stored", "o-1", `never committed  key "o-1"`, []string{reject + "2"}},
-		{"the rejection is dropped", "o-1", `never committed  key "o-1"`, []string{reject + "2", disconnect}},
+		{"a record is stored", "o-1 o-2", `key "o-1" key "o-2"`, []string{reject + "3"}},
+		{"no record is stored", "o-1", `key "o-1"`, []string{reject + "2"}},
+		{"the rejection is dropped", "o-1", `key "o-1"`, []string{reject + "2", disconnect}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -56,9 +67,11 @@ func TestVerdictSkippedInputAfterRejectedAbort(t *testing.T) {
 				<-time.After(2 * time.Minute)
 				s.peer("c").handle(abort)
 				p.handle(p.writeOutput("tx-2", "o-3", "", 4))
-				if v := s.verdict(); !strings.Contains(v.String(), tt.want) {
-					t.Errorf("want %q: %s", tt.want, v)
+				v := s.verdict()
+				if uncommitted(v) != tt.want {
+					t.Fatalf("want %q: %s", tt.want, v)
 				}
+				savedtext.Check(t, "", v.Findings[0].Text)
 			})
 		})
 	}
@@ -71,11 +84,11 @@ func TestVerdictFirstTransactionFails(t *testing.T) {
 		name, rule, next, want string
 		fetch                  int64 // offset, after the abort
 	}{
-		{"skipped, nothing is stored", before, "o-1 o-2", `never committed  key "o-0"`, 3},
-		{"skipped, a record is stored", after, "o-1 o-2", `never committed  key "o-0"`, 3},
+		{"skipped, nothing is stored", before, "o-1 o-2", `key "o-0"`, 3},
+		{"skipped, a record is stored", after, "o-1 o-2", `key "o-0"`, 3},
 		{"kept and filtered, nothing is stored", before, "o-0 o-2", undecided, 3},
 		{"kept and filtered, a record is stored", after, "o-0 o-2", undecided, 3},
-		{"skipped, two records for each input", after, "o-1 p-1 o-2 p-2", `never committed  key "o-0"`, 3},
+		{"skipped, two records for each input", after, "o-1 p-1 o-2 p-2", `key "o-0"`, 3},
 		{"read again and filtered, with new keys", before, "a b", undecided, 0},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
@@ -85,7 +98,7 @@ func TestVerdictFirstTransactionFails(t *testing.T) {
 			p.abortOutput("tx", "o-0", "")
 			p.fetchInput(tt.fetch)
 			p.handle(p.writeOutput("tx", tt.next, "another time", 3))
-			if v := s.verdict(); !strings.Contains(v.String(), tt.want) {
+			if v := s.verdict(); uncommitted(v) != tt.want {
 				t.Errorf("want %q: %s", tt.want, v)
 			}
 		})
@@ -99,8 +112,8 @@ func TestVerdictOtherPartitionCommitsFirst(t *testing.T) {
 		fetch            int64
 	}{
 		{"read again, with a new key", "x", undecided, 0},
-		{"kept", "o-0", "orders is exactly once", 3},
-		{"skipped", "o-1", `never committed  key "o-0"`, 3},
+		{"kept", "o-0", "exactly_once", 3},
+		{"skipped", "o-1", `key "o-0"`, 3},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			s := newSetup(t, Options{}, "error INVALID_RECORD before produce")
@@ -112,7 +125,7 @@ func TestVerdictOtherPartitionCommitsFirst(t *testing.T) {
 			p.handle(other)
 			p.fetchInput(tt.fetch)
 			p.handle(p.writeOutput("tx", tt.last, "", 2))
-			if v := s.verdict(); !strings.Contains(v.String(), tt.want) {
+			if v := s.verdict(); uncommitted(v) != tt.want {
 				t.Errorf("want %q: %s", tt.want, v)
 			}
 		})
@@ -128,7 +141,7 @@ func TestVerdictKeptInput(t *testing.T) {
 			p.handle(p.writeOutput("tx", first, "first", 1))
 			p.abortOutput("tx", "o-1", "second")
 			p.handle(p.writeOutput("tx", "o-1", "third", 5))
-			if v := s.verdict(); !strings.Contains(v.String(), undecided) || v.Doubts[0].Kind != verdict.DoubtAborted {
+			if v := s.verdict(); v.State != verdict.Undecided || v.Doubts[0].Kind != verdict.DoubtAborted {
 				t.Errorf("want a doubt about aborted records: %s", v)
 			}
 		})
