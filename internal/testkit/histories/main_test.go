@@ -17,6 +17,7 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/testkit/simtest"
+	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
 
 const (
@@ -31,7 +32,7 @@ func TestMain(m *testing.M) { simtest.Main(m) }
 // forEachSeed runs a history for each seed, and prints its problems with the command that repeats it.
 func forEachSeed(t *testing.T, run func(t *testing.T, seed uint64) (problems []string, plan string)) {
 	var failed atomic.Int32
-	simtest.Each(t, simtest.Count(defaultHistories), func(t *testing.T, seed uint64) bool {
+	simtest.Each(t, simtest.LongSeeds(defaultHistories, tier.Full, simtest.Range{First: 1, Count: 10000}), func(t *testing.T, seed uint64) bool {
 		problems, plan := run(t, seed)
 		if len(problems) == 0 {
 			return failed.Load() < maxFailures

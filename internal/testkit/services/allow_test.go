@@ -51,7 +51,7 @@ func TestAllowHidesNothing(t *testing.T) {
 		"applications": sweepAppSeed,
 	} {
 		t.Run(name, func(t *testing.T) {
-			simtest.Each(t, simtest.Count(1), func(t *testing.T, n uint64) bool {
+			simtest.Each(t, simtest.LongSeeds(1, tier.Weekly, simtest.Range{First: 300000, Count: 20}), func(t *testing.T, n uint64) bool {
 				seed, broken := failingSeed(t, sweepSeed, n)
 				// Some results vary. So a problem is hidden only if each sweep without the allowance has it, and none with it.
 				const tries = 8

@@ -8,13 +8,14 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
 )
 
 // This file has what is saved of the sweep of one seed, and compares two sweeps.
 
-// facts has the values that each subject may have. A subject is the verdict, a cell, or a mistake of the whole sweep with its count.
-// It has several values only if it varies between runs.
+// facts has the values that each subject may have. A subject is the verdict, a mistake of the whole sweep with its count, or a cell
+// that breaks or has a mistake. It has several values only if it varies between runs.
 type facts map[string][]string
 
 const (
@@ -31,7 +32,7 @@ const (
 )
 
 // A cell's value is its outcome, then breaksMark if it breaks or openMark if it leaves the sweep undecided, then its mistake after mistakeMark:
-// "lost!", "stalled?", or "exactly once, missed-loss".
+// "lost!", "lost?, false-note", or "exactly once, missed-loss".
 const breaksMark, openMark, mistakeMark = "!", "?", ", "
 
 func isCell(subject string) bool { return strings.Contains(subject, "/") }
@@ -49,12 +50,25 @@ func factsOf(s *swept, sc score) facts {
 		} else if c.IsOpen {
 			value += openMark
 		}
-		if m := s.ledgers[i].mistakeIn(c); m != "" {
+		m := s.ledgers[i].mistakeIn(c)
+		if m != "" {
 			value += mistakeMark + string(m)
 		}
-		all[c.Name()] = []string{value}
+		if c.Breaks || m != "" {
+			all[c.Name()] = []string{value}
+		}
 	}
 	return all
+}
+
+// reachedCells returns the number of cells whose fault has happened.
+func (s *swept) reachedCells() (n int) {
+	for i := range s.Cells {
+		if s.Cells[i].Outcome != cell.NotReached {
+			n++
+		}
+	}
+	return n
 }
 
 func verdictOf(s *swept) string {

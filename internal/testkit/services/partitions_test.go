@@ -87,7 +87,7 @@ func TestChosenPartitions(t *testing.T) {
 	tier.Need(t, tier.Full)
 	for name, designOf := range map[string]func(uint64) *design{"services": designOf, "read models": readModelOf} {
 		t.Run(name, func(t *testing.T) {
-			simtest.Each(t, simtest.Count(4), func(t *testing.T, seed uint64) bool {
+			simtest.Each(t, simtest.Seeds(4), func(t *testing.T, seed uint64) bool {
 				single := designOf(seed)
 				single.Partitions = 1
 				one, chosen := sweepDesign(t, single, nil), sweepDesign(t, unnumbered(designOf(seed)), nil)

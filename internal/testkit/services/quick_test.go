@@ -21,7 +21,7 @@ func TestQuick(t *testing.T) {
 	for name, sweepSeed := range map[string]seedSweeper{"services": servicesOf(designOf), "handlers": servicesOf(handlersOf), "applications": sweepAppSeed} {
 		t.Run(name, func(t *testing.T) {
 			var found, missed, run, leftOut atomic.Int64
-			simtest.Each(t, simtest.Count(2), func(t *testing.T, seed uint64) bool {
+			simtest.Each(t, simtest.LongSeeds(2, tier.Weekly, simtest.Range{First: 3500000, Count: 200}), func(t *testing.T, seed uint64) bool {
 				seed = 2*seed + 1 // only odd seeds have a flaw
 				s := sweepSeed(t, seed, quick)
 				run.Add(int64(len(s.Cells)))

@@ -21,7 +21,7 @@ type results struct{ passed, undecided, failed int }
 
 func (r results) all() int { return r.passed + r.undecided + r.failed }
 
-// rates are the counts of a model's seeds in .ci/full.
+// rates are the counts of a model's seeds in ".ci/full models".
 type rates struct {
 	wrong, correct results
 	onlyInLag      int // of the correct ones that are undecided
@@ -68,6 +68,9 @@ func TestSavedCeilings(t *testing.T) {
 		if r.correct.failed > m.maxCorrectFails {
 			t.Errorf("%s: %d correct programs fail, want at most %d", m.file(), r.correct.failed, m.maxCorrectFails)
 		}
+		if saved.minReached[m.ciSeeds()] == 0 || saved.minReached[m.gateSeeds()] == 0 {
+			t.Errorf("%s lacks a minimum of reached cells", m.file())
+		}
 		for seed := range uint64(m.inCI) {
 			if saved.seeds[seed+1] == nil {
 				t.Errorf("%s lacks seed %d, which .ci/run sweeps", m.file(), seed+1)
@@ -94,7 +97,7 @@ func TestPublishedRates(t *testing.T) {
 	for _, m := range simulations {
 		saved := m.read(t)
 		r := m.rates(t, saved)
-		fmt.Fprintf(&table, "| %s | `%s` | %d | %d | %d | %d | %d (%d) | %d |\n", m.title, m.name,
+		fmt.Fprintf(&table, "| %s | [%s](services/%s) | %d | %d | %d | %d | %d (%d) | %d |\n", m.title, m.name, m.file(),
 			r.wrong.passed, r.wrong.undecided, r.wrong.failed, r.correct.passed, r.correct.undecided, r.onlyInLag, r.correct.failed)
 		passing, failing = append(passing, percent(r.wrong.passed, r.wrong.all())), append(failing, percent(r.correct.failed, r.correct.all()))
 		undecided, correct = undecided+r.correct.undecided, correct+r.correct.all()

@@ -7,26 +7,32 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/fencepostmq/fencepost/internal/testkit/simtest"
 )
 
 // This file reads and writes the files in testdata. They have these lines:
 //
+//	seeds 1 to 16 reach at least 520 cells
 //	cell 7 produce/before/fatal/first
-//	53; verdict=wrong fails; extra-finding=1; exactly once: 1 2; lost!: 3 7@orders-2
-//	53 varies; produce/before/fatal/first; exactly once | lost!
+//	53; verdict=wrong fails; extra-finding=1; lost!: 3 7@orders-2
+//	53 varies; produce/before/fatal/first; - | lost!
 //
 // A cell keeps its number, so that an update changes only the lines of the seeds that differ.
 
-const savedHeader = "# The saved result of each seed, written by -update. ../../README.md#saved-results explains the lines.\n"
+const savedHeader = "# The saved result of each seed, written by -accept. ../../README.md#saved-results explains the lines.\n"
+
+const minReachedLine = "seeds %d to %d reach at least %d cells"
 
 // savedResults are the contents of a file.
 type savedResults struct {
-	numbers map[string]int // of the cells, by their names without a kind
-	seeds   map[uint64]facts
+	minReached map[simtest.Range]int // cells, of all seeds of a range together
+	numbers    map[string]int        // of the cells, by their names without a kind
+	seeds      map[uint64]facts
 }
 
 func parseSaved(text string) (*savedResults, error) {
-	r, names := &savedResults{map[string]int{}, map[uint64]facts{}}, map[string]string{}
+	r, names := &savedResults{map[simtest.Range]int{}, map[string]int{}, map[uint64]facts{}}, map[string]string{}
 	for line := range strings.Lines(text) {
 		if strings.HasPrefix(line, "#") {
 			continue
@@ -41,6 +47,13 @@ func parseSaved(text string) (*savedResults, error) {
 
 // parseLine adds a line. names has the cells so far, by their numbers.
 func (r *savedResults) parseLine(line string, names map[string]string) (err error) {
+	if strings.HasPrefix(line, "seeds ") {
+		var first, last uint64
+		var cells int
+		_, err = fmt.Sscanf(line, minReachedLine, &first, &last, &cells)
+		r.minReached[simtest.Range{First: first, Count: int(last - first + 1)}] = cells
+		return err
+	}
 	if legend, ok := strings.CutPrefix(line, "cell "); ok {
 		number, name, _ := strings.Cut(legend, " ")
 		names[number] = name
@@ -90,6 +103,10 @@ func (r *savedResults) String() string {
 		seeds.WriteString(r.linesOf(seed, used))
 	}
 	text := savedHeader
+	byFirst := func(a, b simtest.Range) int { return cmp.Compare(a.First, b.First) }
+	for _, s := range slices.SortedFunc(maps.Keys(r.minReached), byFirst) {
+		text += fmt.Sprintf(minReachedLine+"\n", s.First, s.First+uint64(s.Count)-1, r.minReached[s])
+	}
 	for _, number := range slices.Sorted(maps.Keys(used)) {
 		text += fmt.Sprintf("cell %d %s\n", number, used[number])
 	}

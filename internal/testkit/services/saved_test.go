@@ -5,6 +5,7 @@ import (
 	"os"
 	"testing"
 
+	"github.com/fencepostmq/fencepost/internal/testkit/simtest"
 	"github.com/google/go-cmp/cmp"
 )
 
@@ -15,7 +16,23 @@ func TestSavedFilesAreSorted(t *testing.T) {
 			t.Fatal(err)
 		}
 		if m.read(t).String() != string(data) {
-			t.Errorf("%s is not as -update writes it", m.file())
+			t.Errorf("%s is not as -accept writes it", m.file())
+		}
+	}
+}
+
+func TestMinReached(t *testing.T) {
+	seeds := simtest.Range{First: 3, Count: 2}
+	for reached, want := range map[int]struct {
+		fails bool
+		least int
+	}{999: {true, 1000}, 1000: {false, 1000}, 2000: {false, 1995}} {
+		saved, err := parseSaved("seeds 3 to 4 reach at least 1000 cells\n")
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := saved.checkReached(seeds, reached); (err != nil) != want.fails || saved.minReached[seeds] != want.least {
+			t.Errorf("with %d cells: got %v and the minimum %d, want %+v", reached, err, saved.minReached[seeds], want)
 		}
 	}
 }
@@ -33,12 +50,12 @@ func TestChanges(t *testing.T) {
 	}{
 		"the same":            {},
 		"another marked one":  {runs: facts{cut: {"lost!"}}},
-		"an unmarked one":     {runs: facts{cut: {"moved"}}, changes: []string{"other: " + cut + " was - | lost!, and is moved"}},
+		"an unmarked one":     {runs: facts{cut: {"duplicated!"}}, changes: []string{"better: " + cut + " was - | lost!, and is duplicated!"}},
 		"a cell is gone":      {runs: facts{kill: nil}, changes: []string{"worse: " + kill + " was lost!, and is -"}},
 		"a miss":              {runs: facts{kill: {"moved, missed-loss"}}, changes: []string{"worse: " + kill + " was lost!, and is moved, missed-loss"}},
 		"a mistake is gone":   {runs: facts{"no-advice": nil}, changes: []string{"better: no-advice was 1, and is -"}},
 		"another verdict":     {runs: facts{verdictKey: {wrongPassed}}, changes: []string{"worse: verdict was wrong fails, and is wrong passes"}},
-		"one of several runs": {runs: facts{kill: {"lost!", "moved"}}, varies: true},
+		"one of several runs": {runs: facts{kill: {"-", "lost!"}}, varies: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			was, runs := saved.seeds[7], facts{verdictKey: {wrongFailed}, "no-advice": {"1"}, kill: {"lost!"}}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/lists"
 	"github.com/fencepostmq/fencepost/internal/testkit/simtest"
+	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
 
 // This file sweeps the seeds of a model, and compares each with its saved result.
@@ -28,9 +29,9 @@ const replays = 7
 
 // A simulation is a model with its seeds.
 type simulation struct {
-	name, title string // of its file and its step in .ci/full, and of its row in ../README.md
+	name, title string // of its file, and of its row in ../README.md
 	inCI        int    // .ci/run sweeps so many seeds, from 1
-	first       uint64 // of the seeds of .ci/full
+	first       uint64 // of the seeds of ".ci/full models"
 	seeds       int
 
 	maxWrongPasses, maxCorrectFails int       // among those seeds
@@ -39,6 +40,9 @@ type simulation struct {
 
 // A sweeper sweeps the program of a seed.
 type sweeper func(*testing.T, uint64) (*swept, score)
+
+func (m simulation) ciSeeds() simtest.Range   { return simtest.Range{First: 1, Count: m.inCI} }
+func (m simulation) gateSeeds() simtest.Range { return simtest.Range{First: m.first, Count: m.seeds} }
 
 func (m simulation) file() string { return "testdata/" + m.name + ".txt" }
 
@@ -57,45 +61,67 @@ func (m simulation) read(t *testing.T) *savedResults {
 func (m simulation) run(t *testing.T, sweep sweeper) {
 	saved := m.read(t)
 	var mu sync.Mutex
-	results := map[uint64]facts{}
-	simtest.Each(t, simtest.Count(m.inCI), func(t *testing.T, seed uint64) bool {
-		got := m.sweepSeed(t, seed, saved.seeds[seed], sweep)
+	results, reached := map[uint64]facts{}, 0
+	seeds := simtest.LongSeeds(m.inCI, tier.Full, m.gateSeeds())
+	simtest.Each(t, seeds, func(t *testing.T, seed uint64) bool {
+		got, cells := m.sweepSeed(t, seed, saved.seeds[seed], sweep)
 		mu.Lock()
 		defer mu.Unlock()
 		results[seed] = got
+		reached += cells
 		return true
 	})
+	if seeds == m.ciSeeds() || seeds == m.gateSeeds() {
+		if err := saved.checkReached(seeds, reached); err != nil {
+			t.Errorf("%s: %v", m.file(), err)
+		}
+	}
 	if *accept {
 		m.save(t, saved, results)
 	}
 }
 
-// sweepSeed returns the facts of all runs of a seed. saved is nil if the seed has no saved result.
-func (m simulation) sweepSeed(t *testing.T, seed uint64, saved facts, sweep sweeper) facts {
-	got := m.sweepOnce(t, seed, sweep)
+// checkReached fails if some seeds have reached too few cells, and otherwise raises their minimum. It never lowers that, so -accept
+// cannot hide lost coverage. The minimum leaves a little room, because a fault may come just after the end of a run.
+func (r *savedResults) checkReached(seeds simtest.Range, reached int) error {
+	least := r.minReached[seeds]
+	if reached < least {
+		return fmt.Errorf("the seeds from %d on reach %d cells, want at least %d; if that is intended, lower the number in the file", seeds.First, reached, least)
+	}
+	r.minReached[seeds] = max(least, reached-1-reached/500)
+	return nil
+}
+
+// sweepSeed returns the facts of all runs of a seed, and the cells that its first run has reached. saved is nil if the seed has no saved result.
+func (m simulation) sweepSeed(t *testing.T, seed uint64, saved facts, sweep sweeper) (got facts, reached int) {
+	got, reached = m.sweepOnce(t, seed, sweep)
+	sweepAgain := func() {
+		again, _ := m.sweepOnce(t, seed, sweep)
+		got = merged(got, again)
+	}
 	for range *runsOfSeed - 1 {
-		got = merged(got, m.sweepOnce(t, seed, sweep))
+		sweepAgain()
 	}
 	if saved == nil {
 		t.Logf("seed %d has no saved result, so only the limits of zero apply", seed)
-		return got
+		return got, reached
 	}
 	for n := 0; n < replays && len(changesOf(saved, got)) > 0; n++ {
-		got = merged(got, m.sweepOnce(t, seed, sweep))
+		sweepAgain()
 	}
 	if *accept {
-		return got
+		return got, reached
 	}
 	for _, c := range changesOf(saved, got) {
-		t.Errorf("seed %d: %s (%s); to see it, or with -accept to accept it: %s -v", seed, c, c.direction(), simtest.Command(t, seed))
+		t.Errorf("seed %d: %s (%s); this shows it, and -accept saves it: %s -v", seed, c, c.direction(), simtest.Command(t, seed))
 	}
 	for _, c := range newlyVarying(saved, got) {
 		t.Logf("seed %d varies, and -accept marks that: %s", seed, c)
 	}
-	return got
+	return got, reached
 }
 
-func (m simulation) sweepOnce(t *testing.T, seed uint64, sweep sweeper) facts {
+func (m simulation) sweepOnce(t *testing.T, seed uint64, sweep sweeper) (got facts, reached int) {
 	s, score := sweep(t, seed)
 	if simtest.OneSeed() {
 		t.Log(s)
@@ -103,13 +129,13 @@ func (m simulation) sweepOnce(t *testing.T, seed uint64, sweep sweeper) facts {
 	for found, what := range score {
 		t.Logf("seed %d: %s: %s: %q %s", seed, found, what, s.model.flaws(), s.model)
 	}
-	got := factsOf(s, score)
+	got = factsOf(s, score)
 	for _, never := range m.never {
 		if subject := got.mayHave(never); subject != "" {
 			t.Errorf("seed %d: %s is %s, and no seed may have the mistake %s: %s -v", seed, subject, got[subject][0], never, simtest.Command(t, seed))
 		}
 	}
-	return got
+	return got, s.reachedCells()
 }
 
 // newlyVarying returns the subjects that have had both a saved value and another.

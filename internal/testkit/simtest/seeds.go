@@ -44,23 +44,38 @@ func FirstSeed() uint64 {
 	return *first
 }
 
-// Count returns how many histories a test plays that usually plays so many.
-func Count(usual int) int {
-	switch {
-	case OneSeed():
-		return 1
-	case *histories > 0:
-		return *histories
-	case fixture.RaceEnabled():
-		return usual / 10
-	case !tier.Runs(tier.EndToEnd):
-		return usual / 6
-	}
-	return usual
+// A Range has consecutive seeds.
+type Range struct {
+	First uint64
+	Count int
 }
 
-// Each calls play with so many seeds, on all processors, until it returns false.
-func Each(t *testing.T, histories int, play func(t *testing.T, seed uint64) (more bool)) {
+// Seeds returns the seeds of a test that plays so many in .ci/run, unless flags choose others.
+func Seeds(usual int) Range {
+	switch {
+	case OneSeed():
+		return Range{*only, 1}
+	case *histories > 0:
+		return Range{*first, *histories}
+	case fixture.RaceEnabled():
+		return Range{*first, usual / 10}
+	case !tier.Runs(tier.EndToEnd):
+		return Range{*first, usual / 6}
+	}
+	return Range{*first, usual}
+}
+
+// LongSeeds is Seeds for a test that plays a long range in one tier. A later tier does not repeat that range.
+func LongSeeds(usual int, in tier.Tier, long Range) Range {
+	hasFlags := OneSeed() || *histories > 0 || *first != 1
+	if hasFlags || fixture.RaceEnabled() || tier.Chosen() != in {
+		return Seeds(usual)
+	}
+	return long
+}
+
+// Each calls play with each seed, on all processors, until it returns false.
+func Each(t *testing.T, seeds Range, play func(t *testing.T, seed uint64) (more bool)) {
 	var played atomic.Uint64
 	one := func(t *testing.T, seed uint64) bool {
 		defer func() {
@@ -75,7 +90,7 @@ func Each(t *testing.T, histories int, play func(t *testing.T, seed uint64) (mor
 		for range runtime.GOMAXPROCS(0) {
 			t.Run("worker", func(t *testing.T) {
 				t.Parallel()
-				for n := played.Add(1); n <= uint64(histories) && one(t, FirstSeed()+n-1); {
+				for n := played.Add(1); n <= uint64(seeds.Count) && one(t, seeds.First+n-1); {
 					n = played.Add(1)
 				}
 			})

@@ -11,7 +11,7 @@ import (
 
 // TestLostResponses plays correct idempotent producers with distinct records, whose connections close after a batch is
 // stored. That is the first thing that users try, so the verdict must have no doubt, and must never fail meanwhile.
-func TestLostResponses(t *testing.T) { playAll(t, simtest.Count(200), drawLostResponsesPlan) }
+func TestLostResponses(t *testing.T) { playAll(t, simtest.Seeds(200), drawLostResponsesPlan) }
 
 func drawLostResponsesPlan(seed uint64) plan {
 	r := rand.New(rand.NewPCG(seed, 8))
@@ -42,7 +42,7 @@ func (w *world) judgeCertainty(v *verdict.Topic, final bool) {
 // TestOvertakenRetries has a producer without idempotence and with five requests in flight. It sends a later batch on a new
 // connection before the retry of an earlier one, and then once more.
 func TestOvertakenRetries(t *testing.T) {
-	playAll(t, simtest.Count(200), func(seed uint64) plan {
+	playAll(t, simtest.Seeds(200), func(seed uint64) plan {
 		r := rand.New(rand.NewPCG(seed, 8))
 		c := clientPlan{number: 1, version: 9, records: 6 + r.IntN(20), batch: oneOf(r, 1, 3), pause: oneOf[time.Duration](r, 0, time.Millisecond)}
 		c.keyless = chance(r, 50)

@@ -9,7 +9,7 @@ import (
 )
 
 // TestMergedBatches asks for the order of records that are rejected, and then sent in one batch with newer ones.
-func TestMergedBatches(t *testing.T) { playAll(t, simtest.Count(usualHistories/4), drawMergedPlan) }
+func TestMergedBatches(t *testing.T) { playAll(t, simtest.Seeds(usualHistories/4), drawMergedPlan) }
 
 func drawMergedPlan(seed uint64) plan {
 	r := rand.New(rand.NewPCG(seed, 8))

@@ -23,7 +23,7 @@ const maxMissed = 3
 func TestServices(t *testing.T) {
 	t.Parallel()
 	duplicated, missed := 0, 0
-	for seed := simtest.FirstSeed(); seed < simtest.FirstSeed()+uint64(simtest.Count(400)); seed++ {
+	for seed := simtest.FirstSeed(); seed < simtest.FirstSeed()+uint64(simtest.Seeds(400).Count); seed++ {
 		synctest.Test(t, func(t *testing.T) {
 			a := drawService(rand.New(rand.NewPCG(seed, 0)))
 			copies, v := a.run(t)

@@ -34,6 +34,7 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/testkit/simtest"
+	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
 
 var (
@@ -47,7 +48,9 @@ const usualHistories = 2000
 func TestMain(m *testing.M) { simtest.Main(m) }
 
 // TestVerdicts plays histories of all kinds, and prints how often the verdict differs from the truth.
-func TestVerdicts(t *testing.T) { playAll(t, simtest.Count(usualHistories), drawAnyPlan) }
+func TestVerdicts(t *testing.T) {
+	playAll(t, simtest.LongSeeds(usualHistories, tier.Full, simtest.Range{First: 1000001, Count: 20000}), drawAnyPlan)
+}
 
 // A tally sums up the results of histories.
 type tally struct {
@@ -79,25 +82,25 @@ func (s *tally) table(histories int) string {
 }
 
 // playAll plays histories on all processors, and checks the ceilings.
-func playAll(t *testing.T, histories int, draw func(seed uint64) plan) {
+func playAll(t *testing.T, seeds simtest.Range, draw func(seed uint64) plan) {
 	if simtest.OneSeed() {
 		playOne(t, draw(simtest.FirstSeed()))
 		return
 	}
 	var mu sync.Mutex
 	total := newTally()
-	simtest.Each(t, histories, func(t *testing.T, seed uint64) bool {
+	simtest.Each(t, seeds, func(t *testing.T, seed uint64) bool {
 		r := play(t, draw(seed), nil)
 		mu.Lock()
 		defer mu.Unlock()
 		total.add(r)
 		return true
 	})
-	t.Log(total.table(histories))
-	total.checkRates(t, histories)
+	t.Log(total.table(seeds.Count))
+	total.checkRates(t, seeds.Count)
 	for _, name := range slices.Sorted(maps.Keys(total.problems)) {
 		all := total.problems[name]
-		if limit := ceiling(name, histories); len(all) > limit {
+		if limit := ceiling(name, seeds.Count); len(all) > limit {
 			t.Errorf("%s: %d histories, want at most %d", name, len(all), limit)
 		} else if *show == "" || !regexp.MustCompile(*show).MatchString(name) {
 			continue

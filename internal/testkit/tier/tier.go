@@ -29,17 +29,20 @@ var names = []string{"default", "e2e", "full", "weekly"}
 
 func (t Tier) String() string { return names[t] }
 
-// Runs reports whether the tests of a tier run. Call it from a test: go test's cache does not see a variable that only TestMain reads.
-func Runs(t Tier) bool {
+// Runs reports whether the tests of a tier run.
+func Runs(t Tier) bool { return t <= Chosen() }
+
+// Chosen returns the last tier that runs. Call it from a test: go test's cache does not see a variable that only TestMain reads.
+func Chosen() Tier {
 	name := os.Getenv(Variable)
 	if name == "" {
-		return t == Default
+		return Default
 	}
 	chosen := slices.Index(names, name)
 	if chosen < 0 {
 		panic(fmt.Sprintf("invalid %s=%q: want one of %q", Variable, name, names))
 	}
-	return t <= Tier(chosen)
+	return Tier(chosen)
 }
 
 // TB has the methods of testing.TB that end a test.
