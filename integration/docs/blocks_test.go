@@ -20,7 +20,7 @@ func TestCodeIsRun(t *testing.T) {
 	for _, p := range pages(t) {
 		for _, b := range p.blocks {
 			if err := checkRun(os.DirFS("../.."), b); err != nil {
-				t.Errorf("%s:%d: %v; see CONTRIBUTING.md", p.file, b.line, err)
+				t.Errorf("%s:%d: %v; see integration/README.md", p.file, b.line, err)
 			}
 		}
 	}

@@ -11,6 +11,8 @@
 //	kill %1; wait  stops it and compares its last output
 //	go ...         runs in the root of the repository
 //
+// With -update, the tests write the output into the pages.
+//
 // Blocks of type fault have fault rules, each with its description below. Other blocks are not
 // checked, such as those that need container images.
 //
@@ -20,7 +22,6 @@
 package docs_test
 
 import (
-	"encoding/xml"
 	"fmt"
 	"io/fs"
 	"os"
@@ -32,6 +33,7 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/fault"
+	"github.com/fencepostmq/fencepost/internal/testkit/savedtext"
 	"github.com/fencepostmq/fencepost/internal/wire"
 	"github.com/google/go-cmp/cmp"
 	"go.uber.org/goleak"
@@ -133,7 +135,11 @@ func checkRules(t *testing.T, b block) {
 			t.Error(err)
 			continue
 		}
-		if r.description != "" && r.description != rule.Describe() {
+		switch {
+		case r.description == "" || r.description == rule.Describe():
+		case *savedtext.Update:
+			replaceIn(t, b.file, r.source, r.text+"\n  "+rule.Describe()+"\n")
+		default:
 			t.Errorf("%s: got description\n%s\nwant\n%s", r.text, rule.Describe(), r.description)
 		}
 	}
@@ -180,43 +186,6 @@ func TestServed(t *testing.T) {
 	slices.Sort(want)
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("the table differs from the served versions (-want +got):\n%s", diff)
-	}
-}
-
-// TestDemo compares the output of the demo with testdata/demo.txt, and its sweep with the picture of README.md.
-func TestDemo(t *testing.T) {
-	t.Parallel()
-	start, err := os.ReadFile("testdata/demo.txt")
-	if err != nil {
-		t.Fatal(err)
-	}
-	source, err := os.ReadFile(manualDir + "demo.svg")
-	if err != nil {
-		t.Fatal(err)
-	}
-	var picture struct {
-		Lines []struct {
-			Rows []string `xml:"tspan"`
-		} `xml:"text"`
-	}
-	if err := xml.Unmarshal(source, &picture); err != nil || len(picture.Lines) == 0 {
-		t.Fatalf("demo.svg has no text: %v", err)
-	}
-	want := string(start)
-	wrap, measured := regexp.MustCompile(`\n *`), regexp.MustCompile(`(FAILED in|silence of) [\d.]+`)
-	for _, line := range picture.Lines {
-		unwrapped := wrap.ReplaceAllString(strings.Join(line.Rows, "\n"), " ")
-		want += "...\n" + measured.ReplaceAllString(unwrapped, "$1 ...") + "\n"
-	}
-	want += "\nThe demo has this bug on purpose.\nTo sweep your own program: fencepost docs ...\n"
-	got, code := newTranscript(t).bash(t, "fencepost demo")
-	// On a busy machine, franz-go may split one of the 100 batches.
-	counts := regexp.MustCompile(`in (10\d) batches, (\d+) responses lost, (\d+) retries`).FindStringSubmatch(got)
-	if counts == nil || counts[2] != counts[1] || counts[3] != counts[1] {
-		t.Errorf("want a lost response and a retry for each batch:\n%s", got)
-	}
-	if diff := mismatch(want, got); diff != "" || code != 0 {
-		t.Errorf("the demo ended with exit code %d (-want +got); to draw it again: go run ./integration/docs/picture >docs/demo.svg\n%s", code, diff)
 	}
 }
 

@@ -19,6 +19,7 @@ type page struct {
 
 // A block is a fenced code block.
 type block struct {
+	file  string
 	kind  string // the word after the opening fence
 	mark  string // the text of the comment before it
 	line  int    // number of the line with the opening fence
@@ -54,7 +55,7 @@ func readPage(file, text string) page {
 			b.lines = append(b.lines, line)
 		case strings.HasPrefix(line, fence):
 			open = true
-			p.blocks = append(p.blocks, block{kind: strings.TrimPrefix(line, fence), mark: mark, line: i + 1})
+			p.blocks = append(p.blocks, block{file: file, kind: strings.TrimPrefix(line, fence), mark: mark, line: i + 1})
 			mark = ""
 		case comment.MatchString(line):
 			mark = comment.FindStringSubmatch(line)[1]
@@ -70,6 +71,7 @@ type command struct {
 	text   string
 	output string // pattern, see mismatch
 	code   int
+	source string // its lines in the page, without the output
 }
 
 var exitMark = regexp.MustCompile(`\s+# exit (\d+)$`)
@@ -91,6 +93,7 @@ func commands(lines []string) (all []command) {
 	}
 	for i := range all {
 		c := &all[i]
+		c.source = "$ " + c.text + "\n"
 		if found := exitMark.FindStringSubmatch(c.text); found != nil {
 			c.code, _ = strconv.Atoi(found[1])
 			c.text = strings.TrimSuffix(c.text, found[0])
@@ -100,7 +103,10 @@ func commands(lines []string) (all []command) {
 }
 
 // A faultRule is a rule in a fault block, with its description if there is one.
-type faultRule struct{ text, description string }
+type faultRule struct {
+	text, description string
+	source            string // its lines in the page
+}
 
 func rules(lines []string) (all []faultRule) {
 	for _, line := range lines {
@@ -110,8 +116,9 @@ func rules(lines []string) (all []faultRule) {
 		case strings.HasPrefix(line, " ") && len(all) > 0:
 			last := &all[len(all)-1]
 			last.description = strings.TrimSpace(last.description + " " + words)
+			last.source += line + "\n"
 		default:
-			all = append(all, faultRule{text: words})
+			all = append(all, faultRule{text: words, source: line + "\n"})
 		}
 	}
 	return all
@@ -139,17 +146,24 @@ func mismatch(pattern, got string) string {
 	var re strings.Builder
 	re.WriteString("^")
 	for line := range strings.Lines(clean(pattern)) {
-		if strings.TrimSpace(line) == "..." {
+		if isDots(line) {
 			re.WriteString(`(?:.*\n)*?`)
 			continue
 		}
-		re.WriteString(strings.ReplaceAll(regexp.QuoteMeta(line), `\.\.\.`, `.*`))
+		re.WriteString(linePattern(line))
 	}
 	re.WriteString("$")
 	if regexp.MustCompile(re.String()).MatchString(got) {
 		return ""
 	}
 	return cmp.Diff(strings.Split(clean(pattern), "\n"), strings.Split(got, "\n"))
+}
+
+func isDots(line string) bool { return strings.TrimSpace(line) == "..." }
+
+// linePattern returns the regular expression for a line of a pattern.
+func linePattern(line string) string {
+	return strings.ReplaceAll(regexp.QuoteMeta(line), `\.\.\.`, `.*`)
 }
 
 var ansi = regexp.MustCompile(`\x1b\[[0-9;]*m`)
@@ -193,7 +207,7 @@ func TestMismatch(t *testing.T) {
 
 func TestParseCommands(t *testing.T) {
 	got := commands([]string{"$ one", "output", "$ two \\", "  more   # exit 1", "  indented output", "$ three"})
-	want := []command{{"one", "output\n", 0}, {"two \\\n  more", "  indented output\n", 1}, {"three", "", 0}}
+	want := []command{{"one", "output\n", 0, "$ one\n"}, {"two \\\n  more", "  indented output\n", 1, "$ two \\\n  more   # exit 1\n"}, {"three", "", 0, "$ three\n"}}
 	if diff := cmp.Diff(want, got, cmp.AllowUnexported(command{})); diff != "" {
 		t.Errorf("the commands differ (-want +got):\n%s", diff)
 	}

@@ -47,9 +47,10 @@ func TestQuickstart(t *testing.T) {
 		{commands[2] + " --only DATABASE_URL/after/kill", excerpts[2], 1},
 	} {
 		output, code := s.bash(t, run.command)
-		if diff := mismatch("...\n"+run.excerpt+"...\n", output); diff != "" || code != run.code {
-			t.Errorf("$ %s\ngot exit code %d, want %d (-want +got):\n%s", run.command, code, run.code, diff)
+		if code != run.code {
+			t.Fatalf("$ %s\ngot exit code %d, want %d:\n%s", run.command, code, run.code, output)
 		}
+		checkExcerpt(t, manualDir+"quickstart.md", run.excerpt, output)
 		s.write(t, "orders.jsonl", sample) // the reader does that after init
 	}
 }

@@ -205,10 +205,9 @@ func (s *transcript) run(t *testing.T, b block) {
 		got, code := s.runCommand(t, c)
 		if code != c.code {
 			t.Errorf("$ %s\ngot exit code %d, want %d:\n%s", c.text, code, c.code, got)
+			continue
 		}
-		if diff := mismatch(c.output, got); diff != "" {
-			t.Errorf("$ %s\nthe output differs (-want +got):\n%s\nall of it:\n%s", c.text, diff, got)
-		}
+		checkOutput(t, b.file, c.source, c.output, got)
 	}
 }
 
