@@ -19,14 +19,7 @@ jobs:
     timeout-minutes: 60
     steps:
       - uses: actions/checkout@v7
-      - uses: actions/setup-go@v7
-        with: { go-version: "1.27", check-latest: true }
-      - uses: actions/setup-java@v5
-        with: { distribution: temurin, java-version: "25" }
-      - uses: actions/setup-node@v7
-        with: { node-version: "26" }
-      - uses: actions/setup-python@v7
-        with: { python-version-file: .python-version }
+      - uses: ./.github/actions/languages
       - run: .ci/run
       - if: inputs.release
         run: packages/test archives

@@ -1,4 +1,4 @@
-# Runs the full tier of the tests once a week. Each step of .ci/full is a job, and "vulnerabilities" is govulncheck.
+# Runs all five suites of .ci/full once a week. Each of their parts is a job.
 name: full
 on:
   schedule:
@@ -12,32 +12,25 @@ jobs:
   list:
     runs-on: ubuntu-latest
     outputs:
-      steps: ${{ steps.list.outputs.steps }}
+      parts: ${{ steps.list.outputs.parts }}
     steps:
       - uses: actions/checkout@v7
       - id: list
-        run: echo "steps=$(.ci/full --list | jq --raw-input --null-input --compact-output '[inputs]')" >>"$GITHUB_OUTPUT"
+        run: echo "parts=$(.ci/full --list | jq --raw-input --null-input --compact-output '[inputs]')" >>"$GITHUB_OUTPUT"
 
-  step:
+  part:
     needs: list
     strategy:
       fail-fast: false
       matrix:
-        step: ${{ fromJSON(needs.list.outputs.steps) }}
+        part: ${{ fromJSON(needs.list.outputs.parts) }}
     runs-on: ubuntu-latest
-    timeout-minutes: 240
+    timeout-minutes: 360
     env:
-      STEP: ${{ matrix.step }}
+      PART: ${{ matrix.part }}
     steps:
       - uses: actions/checkout@v7
-      - uses: actions/setup-go@v7
-        with: { go-version: "1.27", check-latest: true }
-      - uses: actions/setup-java@v5
-        with: { distribution: temurin, java-version: "25" }
-      - uses: actions/setup-node@v7
-        with: { node-version: "26" }
-      - uses: actions/setup-python@v7
-        with: { python-version-file: .python-version }
+      - uses: ./.github/actions/languages
       - uses: mamba-org/setup-micromamba@v2
       - run: .ci/run install
-      - run: .ci/full "$STEP" || { [ $? -eq 77 ] && echo "::warning::$STEP has not run, because this machine cannot run it"; }
+      - run: .ci/full "$PART" || { [ $? -eq 77 ] && echo "::warning::$PART has not run, because this machine cannot run it"; }

@@ -24,12 +24,7 @@ jobs:
       IMAGE: ghcr.io/${{ github.repository }}
     steps:
       - uses: actions/checkout@v7
-      - uses: actions/setup-go@v7
-        with: { go-version: "1.27", check-latest: true } # go.mod would give 1.27.0, without the fixes since
-      - uses: actions/setup-java@v5
-        with: { distribution: temurin, java-version: "25" }
-      - uses: actions/setup-node@v7
-        with: { node-version: "26" }
+      - uses: ./.github/actions/languages
 
       - name: Build everything
         run: |

@@ -92,7 +92,7 @@ func (c *client) require(t *testing.T) {
 		installed = installed && err == nil
 	}
 	if c.compiles && !installed {
-		tier.Need(t, tier.Full)
+		tier.Need(t, tier.Weekly)
 	}
 	tier.Require(t, c.name, installed, "integration/install")
 	if err := fixture.DependOn("."); err != nil { // the programs of the clients

@@ -140,7 +140,7 @@ func mysqlVictim(parameters, begin string) victim {
 
 // TestDriversDeadlock needs integration/drivers/install.
 func TestDriversDeadlock(t *testing.T) {
-	tier.Need(t, tier.Full)
+	tier.Need(t, tier.Weekly)
 	const built, sources = "../../../.cache/drivers/", "../../../integration/drivers/"
 	jdbc := func(scheme, parameters string) victim {
 		return programVictim("java", "-cp", built+"spring/jars/*", sources+"jdbc/Victim.java", scheme, parameters)

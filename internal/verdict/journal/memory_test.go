@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
+	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
 
@@ -13,6 +14,9 @@ import (
 // log takes no memory.
 func TestMemoryOfFullHistory(t *testing.T) {
 	tier.Need(t, tier.Full)
+	if fixture.RaceEnabled() {
+		t.Skip("too slow with the race detector, which has nothing to find in one goroutine")
+	}
 	const maxHistory, maxVerdict = 150e6, 800e6
 	for _, size := range []int{1, 1000} {
 		t.Run(fmt.Sprint("batches of ", size), func(t *testing.T) {
