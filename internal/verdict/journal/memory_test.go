@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
-	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
 
