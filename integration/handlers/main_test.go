@@ -23,7 +23,7 @@ func TestMain(m *testing.M) { os.Exit(commandtest.Main(m, runtime.GOMAXPROCS(0))
 
 // java compiles the Spring example and the probe with the libraries of ../drivers. It returns the command for a class, without that name.
 func java(t *testing.T) []string {
-	tier.Need(t, tier.Full)
+	tier.Need(t, tier.Weekly)
 	const jars = "../../.cache/drivers/spring/jars/*"
 	dependOn(t, spring+"/src")
 	sources, err := filepath.Glob(spring + "/src/main/java/billing/*.java")
