@@ -156,10 +156,11 @@ const allowLateOrders = "--allow=" + lateOrders + "=unproven"
 
 func TestCorrectPrograms(t *testing.T) {
 	t.Parallel()
+	run, wait := lanes(t, wholeSweepsAtOnce)
+	defer wait()
 	for _, program := range correctPrograms {
-		t.Run(program.name, func(t *testing.T) {
+		run(program.name, func(t *testing.T) {
 			tier.Need(t, program.tier)
-			t.Parallel()
 			t.Log("this program is correct, although", program.unusual)
 			program.sweep(t)
 		})

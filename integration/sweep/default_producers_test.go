@@ -21,9 +21,10 @@ func TestDefaultProducers(t *testing.T) {
 	// These clients fail a send with this error if a Produce gets no response. kafkajs uses up its retries on the
 	// connection that does not respond.
 	errorAfterDrop := map[string]string{"kafkajs": "KafkaJSNumberOfRetriesExceeded"}
+	run, wait := lanes(t, wholeSweepsAtOnce)
+	defer wait()
 	for client, producer := range plainProducers {
-		t.Run(client, func(t *testing.T) {
-			t.Parallel()
+		run(client, func(t *testing.T) {
 			flags := []string{"--topic", "orders", "--outage", "25s"}
 			if client == "kafka-go" { // it has no idempotence
 				flags = append(flags, "--expect", "at-least-once")
@@ -53,9 +54,11 @@ func TestDefaultProducers(t *testing.T) {
 func TestDefaultLoops(t *testing.T) {
 	tier.Need(t, tier.Full)
 	t.Parallel()
-	for _, client := range []string{"confluent-kafka", "Java", "kafka-python"} {
-		t.Run(client, func(t *testing.T) {
-			t.Parallel()
+	clients := []string{"confluent-kafka", "Java", "kafka-python"}
+	run, wait := lanes(t, len(clients)) // they only wait
+	defer wait()
+	for _, client := range clients {
+		run(client, func(t *testing.T) {
 			producer := plainProducers[client]
 			program := append(producer.build(t, producer.safe), "resends")
 			r := sweepCommand(t, nil, []string{"--topic", "orders", "--only", "long-outage"}, program)

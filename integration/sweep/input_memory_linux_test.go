@@ -11,7 +11,7 @@ import (
 
 // TestInputMemory feeds nearly as many small records as the estimate admits with 4 GB of address space.
 func TestInputMemory(t *testing.T) {
-	tier.Need(t, tier.Full)
+	tier.Need(t, tier.Weekly)
 	var orders strings.Builder
 	for i := range 2_000_000 {
 		fmt.Fprintf(&orders, "{\"id\":\"o-%d\"}\n", i)

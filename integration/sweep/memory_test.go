@@ -26,7 +26,7 @@ func randomOrders(t *testing.T, seed uint64) string {
 	return commandtest.WriteFile(t, "orders.jsonl", lines)
 }
 
-// TestDependencyMemory has a wrong and a right service for each kind of state in memory. The full tier has all cells, and three inputs.
+// TestDependencyMemory has a wrong and a right service for each kind of state in memory. The weekly tier has all cells, and three inputs.
 func TestDependencyMemory(t *testing.T) {
 	t.Parallel()
 	rates := commandtest.WriteFile(t, "rates.jsonl", `{"customer": "ana", "cents": 2}`+"\n"+`{"customer": "bob", "cents": 3}`+"\n"+`{"customer": "cem", "cents": 5}`+"\n")
@@ -38,18 +38,20 @@ func TestDependencyMemory(t *testing.T) {
 		{"memory-filter", "forgets", "resent", nil, cause.ForgetsIDs},
 		{"memory-cache", "keeps", "handover", []string{"--topic", "orders:2", "--input-key", "region"}, cause.KeepsCache},
 		{"memory-join", "forgets", "offset_commit/after/kill", []string{"--input", "rates=" + rates}, cause.ForgetsState},
-		{"memory-window", "forgets", "offset_commit/after/kill", nil, cause.ForgetsState},
+		{"memory-window", "forgets", "", nil, cause.ForgetsState}, // a kill at the end of a window does no harm, so it gets all cells
 	} {
 		for seed := range uint64(3) {
 			for bug, want := range map[string][]cause.Mistake{c.bug: {c.want}, "": nil} {
 				t.Run(strings.TrimSpace(fmt.Sprint(c.design, " ", seed, " ", bug)), func(t *testing.T) {
-					if seed > 0 || c.want == cause.ForgetsState {
+					if seed > 0 || c.cell == "" {
+						tier.Need(t, tier.Weekly)
+					} else if c.want == cause.ForgetsState {
 						tier.Need(t, tier.Full)
 					}
 					command := service(t, c.design, bug)
 					t.Parallel()
 					flags := slices.Concat(c.flags, []string{"--input", "orders=" + randomOrders(t, seed), "--dependency", "DATABASE_URL=" + newBilling(t, postgres.Get(t))})
-					if !tier.Runs(tier.Full) {
+					if !tier.Runs(tier.Weekly) {
 						flags = append(flags, "--only", c.cell)
 					}
 					var got []cause.Mistake

@@ -45,7 +45,7 @@ func TestMySQLPairs(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			if !c.quick {
-				tier.Need(t, tier.Full)
+				tier.Need(t, tier.Weekly)
 			}
 			c.test(t, server)
 		})

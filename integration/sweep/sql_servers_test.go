@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/testkit/servertest"
+	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
 
 // A sqlServer is a *servertest.Postgres or a *servertest.MySQL.
@@ -25,6 +26,14 @@ func skipOnMySQL(t *testing.T, server sqlServer) {
 	if isMySQL(server) {
 		t.Skip("has no database")
 	}
+}
+
+// longTier returns the tier of a long variant. On MySQL and MariaDB it only repeats what PostgreSQL has shown.
+func longTier(server sqlServer) tier.Tier {
+	if isMySQL(server) {
+		return tier.Weekly
+	}
+	return tier.Full
 }
 
 // repeats returns how often a test repeats a sweep, to find a verdict that depends on timing. The sweep's timing is the same for each
