@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/fencepostmq/fencepost/internal/sweep/model/note"
 	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
@@ -64,12 +65,12 @@ func TestApplicationWithoutCells(t *testing.T) {
 	if code != 3 || r.Question == nil || !slices.Equal(r.Question.Values, []string{"no-cell"}) {
 		t.Errorf("exit code %d, with the error %q and the question %v", code, r.Error, r.Question)
 	}
-	wantNote(t, r, "sees no write to the broker or to a dependency: name the database or the API with --dependency")
+	wantNote(t, r, note.NoCell, "--dependency")
 }
 
 // TestApplicationMemory sends 100 requests that each add a row to a table of 100,000, with 4 GB of address space.
 func TestApplicationMemory(t *testing.T) {
-	tier.Need(t, tier.Full)
+	tier.Need(t, tier.Weekly)
 	if runtime.GOOS != "linux" {
 		t.Skip("only Linux enforces ulimit -v")
 	}

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/judge/cause"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
@@ -30,13 +31,13 @@ func testApplicationWithKeyInBody(t *testing.T, server sqlServer) {
 	t.Run("a retry", func(t *testing.T) {
 		t.Parallel()
 		r := sweepCommand(t, nil, slices.Concat(afterCommit, keyInBody), withKeyInBody.args(t, server, "key-in-memory"))
-		wantFinding(t, r, cell.Duplicated, `got 200 after a retry, and it is more than once in table "orders"`, "store the idempotency key in the same transaction")
+		wantFinding(t, r, problem{outcome: cell.Duplicated, mistake: cause.WeakKey, sink: "orders", data: data{"200"}})
 	})
 	t.Run("twice", func(t *testing.T) {
 		tier.Need(t, tier.Full)
 		t.Parallel()
 		r := sweepCommand(t, nil, append([]string{"--only", "twice"}, keyInBody...), withKeyInBody.args(t, server, "checks-first"))
-		wantFinding(t, r, cell.Duplicated, "twice at once", "unique constraint")
+		wantFinding(t, r, problem{outcome: cell.Duplicated, mistake: cause.WeakKey})
 	})
 	t.Run("without the flag", func(t *testing.T) {
 		tier.Need(t, tier.Full)
@@ -51,7 +52,7 @@ func testApplicationWithKeyInBody(t *testing.T, server sqlServer) {
 
 // TestRightApplicationWithKeyInBody runs five whole sweeps.
 func TestRightApplicationWithKeyInBody(t *testing.T) {
-	tier.Need(t, tier.Full)
+	tier.Need(t, tier.Weekly)
 	testRightApplicationWithKeyInBody(t, postgres.Get(t))
 }
 
@@ -71,7 +72,7 @@ func TestApplicationWithOperations(t *testing.T) {
 
 func testApplicationWithOperations(t *testing.T, server sqlServer) {
 	r := sweepCommand(t, nil, []string{"--only", "DATABASE_URL/after/kill/POST-rpc.1"}, withOperations.args(t, server, "pays-in-parts"))
-	wantFinding(t, r, cell.HalfDone, `POST /rpc (line 24) got no response. It is in table "orders", and not in table "ledger"`)
+	wantFinding(t, r, problem{outcome: cell.HalfDone, mistake: cause.LacksTransaction, sink: "ledger", name: "POST /rpc (line 24)", data: data{"orders"}})
 	var got []string
 	for _, c := range r.Cells {
 		got = append(got, fmt.Sprint(c.Position, " ", c.Request, " ", c.Outcome))
@@ -83,7 +84,7 @@ func testApplicationWithOperations(t *testing.T, server sqlServer) {
 
 // TestRightApplicationWithOperations runs five whole sweeps.
 func TestRightApplicationWithOperations(t *testing.T) {
-	tier.Need(t, tier.Full)
+	tier.Need(t, tier.Weekly)
 	testRightApplicationWithOperations(t, postgres.Get(t))
 }
 
@@ -133,8 +134,8 @@ Authorization: Bearer {{session}}`,
 		"--requests", filepath.Join(dir, "shop.http"), "--requests-env", "dev", "--requests-var", "host=127.0.0.1:{port:web}", "--requests-var", "userPassword="+password,
 		"--env", "PORT={port:web}", "--dependency", "DATABASE_URL="+postgres.Get(t).NewDatabase(t, readFile(t, "../service/api.sql")),
 		"--only", "produce/before/kill/POST-orders-id-pay", "--", "sh", "-c", `echo "shown: $SHOWN"; exec `+strings.Join(service(t, "api", "commits-first")[1:], " "))
-	wantFinding(t, r, cell.HalfDone, "POST /orders/{id}/pay (line 19)")
-	if code != 1 || !strings.Contains(texts["r.json"], "shown: *** ***") || !strings.Contains(texts["r.txt"], "--requests-env dev --requests-var 'host=127.0.0.1:{port:web}'") {
+	wantFinding(t, r, problem{outcome: cell.HalfDone, name: "POST /orders/{id}/pay (line 19)"})
+	if code != 1 || !strings.Contains(texts["r.json"], "shown: *** ***") || !strings.Contains(r.Findings[0].Repeat, "--requests-env dev --requests-var 'host=127.0.0.1:{port:web}'") {
 		t.Errorf("exit code %d, and the report %s", code, texts["r.json"])
 	}
 	for where, text := range texts {

@@ -12,8 +12,8 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/judge/cause"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/note"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
 	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
 	"github.com/fencepostmq/fencepost/internal/testkit/servertest"
@@ -55,35 +55,34 @@ func TestApplicationBugs(t *testing.T) {
 
 func testApplicationBugs(t *testing.T, server sqlServer) {
 	const quick = true // it also runs in the end-to-end tier
+	beginsLate := problem{outcome: cell.Lost, mistake: cause.BeginsLate, name: "POST /orders (line 3)", data: data{"201", "auto.offset.reset=earliest"}}
 	for _, c := range []struct {
 		application
 		bug, cell string
-		outcome   cell.Outcome
-		words     []string
+		want      problem
 		quick     bool
 	}{
-		{forwarding, "buffers", "produce/before/kill", cell.Lost, []string{`POST /orders (line 9) got 202, but it is not in topic "orders"`, "only after the broker has acknowledged"}, !quick},
-		{forwarding, "ignores-error", "produce/before/fatal", cell.Lost, []string{"got 202", "with an error if the send has failed"}, !quick},
-		{withOutbox, "commits-first", "produce/before/kill", cell.HalfDone, []string{`got no response. It is in table "orders", and not in topic "orders"`, "outbox"}, quick},
-		{withOutbox, "sends-first", "DATABASE_URL/before/cut", cell.HalfDone, []string{`got 503. It is in topic "orders", and not in table "orders"`, "outbox"}, !quick},
-		{withOutbox, "deletes-at-shutdown", "sigterm", cell.Lost, []string{"got 201", "only after the broker has acknowledged its record"}, !quick},
-		{application{"api-publications", "orders.http"}, "forgets-at-start", "produce/before/kill", cell.HalfDone, []string{"let the relay mark or delete a row"}, !quick},
-		{withKeys, "key-after", "DATABASE_URL/after/kill/POST-orders.1", cell.Duplicated, []string{`got 201 after a retry, and it is more than once in table "orders"`, "in the same transaction"}, !quick},
-		{withKeys, "key-before", "DATABASE_URL/after/kill/POST-orders.1", cell.Lost, []string{"got 201 after a retry", "in the same transaction"}, !quick},
-		{withKeys, "checks-first", "twice", cell.Duplicated, []string{"twice at once", "unique constraint"}, !quick},
-		{withLogin, "commits-first", "produce/before/kill/POST-orders-id-pay", cell.HalfDone, []string{"POST /orders/{id}/pay (line 30)", `not in topic "payments"`}, !quick},
-		{accepting, "in-memory", "DATABASE_URL/before/kill/POST-orders.1", cell.Lost, []string{"got 202", "dies with the process"}, !quick},
-		{threeProcesses, "books-again", "relay:produce/after/kill", cell.Duplicated,
-			[]string{`more than once in table "ledger": relay was killed after a Produce`, `without faults worker writes to table "ledger"`, "idempotent"}, quick},
-		{threeProcesses, "marks-first", "worker:DATABASE_URL/after/kill/POST-orders.1", cell.Lost, []string{`not in table "ledger"`, "came again and was skipped"}, !quick},
-		{threeProcesses, "books-in-parts", "worker:DATABASE_URL/after/kill/POST-orders.1", cell.Lost, []string{`lacks 1 of its 2 in table "ledger"`, "same transaction as all of its work"}, !quick},
-		{threeProcesses, "checks-then-books", "worker:pause", cell.Duplicated, []string{`more than once in table "ledger": worker was paused`, "a unique key"}, quick},
-		{threeProcesses, "retries-from-memory", "worker:DATABASE_URL/before/cut", cell.Lost, []string{`not in table "inbox" or table "ledger"`, "only its memory could have the request"}, !quick},
-		{threeProcesses, "latest", "worker:fetch/after/kill/first", cell.Lost, []string{"POST /orders (line 3) got 201", "auto.offset.reset=earliest"}, !quick},
-		{threeProcesses, "latest", "worker:backlog", cell.Lost, []string{"POST /orders (line 3) got 201", "auto.offset.reset=earliest"}, !quick},
-		{threeProcesses, "drops-batch", "worker:garbage", cell.Lost, []string{"worker got a record that cannot be read", "each record on its own"}, !quick},
-		{threeProcesses, "gives-up", "worker:outage", cell.Lost, []string{"an outage began for worker", "with a backoff"}, !quick},
-		{threeProcesses, "no-group", "worker:DATABASE_URL/before/kill", cell.Lost, []string{"give the consumer a group"}, !quick},
+		{forwarding, "buffers", "produce/before/kill", problem{outcome: cell.Lost, mistake: cause.RespondsEarly, sink: "orders", name: "POST /orders (line 9)", data: data{"202"}}, !quick},
+		{forwarding, "ignores-error", "produce/before/fatal", problem{outcome: cell.Lost, mistake: cause.RespondsEarly, data: data{"202"}}, !quick},
+		{withOutbox, "commits-first", "produce/before/kill", problem{outcome: cell.HalfDone, mistake: cause.WritesApart, sink: "orders"}, quick},
+		{withOutbox, "sends-first", "DATABASE_URL/before/cut", problem{outcome: cell.HalfDone, mistake: cause.WritesApart, sink: "orders", data: data{"503"}}, !quick},
+		{withOutbox, "deletes-at-shutdown", "sigterm", problem{outcome: cell.Lost, mistake: cause.RelayDrops, data: data{"201"}}, !quick},
+		{application{"api-publications", "orders.http"}, "forgets-at-start", "produce/before/kill", problem{outcome: cell.HalfDone, mistake: cause.RelayDrops}, !quick},
+		{withKeys, "key-after", "DATABASE_URL/after/kill/POST-orders.1", problem{outcome: cell.Duplicated, mistake: cause.WeakKey, sink: "orders", data: data{"201"}}, !quick},
+		{withKeys, "key-before", "DATABASE_URL/after/kill/POST-orders.1", problem{outcome: cell.Lost, mistake: cause.WeakKey, data: data{"201"}}, !quick},
+		{withKeys, "checks-first", "twice", problem{outcome: cell.Duplicated, mistake: cause.WeakKey}, !quick},
+		{withLogin, "commits-first", "produce/before/kill/POST-orders-id-pay", problem{outcome: cell.HalfDone, sink: "payments", name: "POST /orders/{id}/pay (line 30)"}, !quick},
+		{accepting, "in-memory", "DATABASE_URL/before/kill/POST-orders.1", problem{outcome: cell.Lost, mistake: cause.RespondsEarly, data: data{"202"}}, !quick},
+		{threeProcesses, "books-again", "relay:produce/after/kill", problem{outcome: cell.Duplicated, mistake: cause.RepeatsWork, sink: "ledger", process: "worker", data: data{"relay"}}, quick},
+		{threeProcesses, "marks-first", "worker:DATABASE_URL/after/kill/POST-orders.1", problem{outcome: cell.Lost, mistake: cause.MarksBeforeWork, sink: "ledger"}, !quick},
+		{threeProcesses, "books-in-parts", "worker:DATABASE_URL/after/kill/POST-orders.1", problem{outcome: cell.Lost, mistake: cause.MarksBeforeWork, sink: "ledger", records: 1}, !quick},
+		{threeProcesses, "checks-then-books", "worker:pause", problem{outcome: cell.Duplicated, mistake: cause.RepeatsWork, sink: "ledger", process: "worker"}, quick},
+		{threeProcesses, "retries-from-memory", "worker:DATABASE_URL/before/cut", problem{outcome: cell.Lost, mistake: cause.CommitsEarly, sink: "inbox", data: data{"ledger"}}, !quick},
+		{threeProcesses, "latest", "worker:fetch/after/kill/first", beginsLate, !quick},
+		{threeProcesses, "latest", "worker:backlog", beginsLate, !quick},
+		{threeProcesses, "drops-batch", "worker:garbage", problem{outcome: cell.Lost, mistake: cause.DropsBatch, process: "worker"}, !quick},
+		{threeProcesses, "gives-up", "worker:outage", problem{outcome: cell.Lost, mistake: cause.CommitsEarly, process: "worker"}, !quick},
+		{threeProcesses, "no-group", "worker:DATABASE_URL/before/kill", problem{outcome: cell.Lost, mistake: cause.BeginsLate}, !quick},
 	} {
 		t.Run(c.application.String()+"/"+c.bug, func(t *testing.T) {
 			if c.application == forwarding {
@@ -93,7 +92,7 @@ func testApplicationBugs(t *testing.T, server sqlServer) {
 				tier.Need(t, tier.Full)
 			}
 			t.Parallel()
-			wantFinding(t, sweepCommand(t, nil, []string{"--only", c.cell}, c.args(t, server, c.bug)), c.outcome, c.words...)
+			wantFinding(t, sweepCommand(t, nil, []string{"--only", c.cell}, c.args(t, server, c.bug)), c.want)
 		})
 	}
 }
@@ -116,8 +115,8 @@ func TestApplicationThatCancels(t *testing.T) {
 func testApplicationThatCancels(t *testing.T, server sqlServer) {
 	args := application{"api", "orders-with-cancel.http"}.args(t, server, "commits-first")
 	r := sweepCommand(t, nil, []string{"--only", "produce/before/kill/POST-orders-id-cancel", "--only", "end_txn"}, args)
-	wantFinding(t, r, cell.HalfDone, `It is in table "orders", and not in topic "cancellations"`)
-	if !slices.ContainsFunc(r.NotTried, func(u trial.Untried) bool { return u.What == "--only end_txn" }) {
+	wantFinding(t, r, problem{outcome: cell.HalfDone, sink: "cancellations", data: data{"orders"}})
+	if !hasUntried(r, "--only end_txn") {
 		t.Errorf("the report does not name the pattern without a cell: %v", r.NotTried)
 	}
 }
@@ -131,8 +130,7 @@ func TestApplicationAtBadEvent(t *testing.T) {
 
 func testApplicationAtBadEvent(t *testing.T, server sqlServer) {
 	r := sweepCommand(t, nil, []string{"--only", "garbage"}, threeProcesses.args(t, server, "stops-at-bad-event"))
-	isBlocked := func(n note.Note) bool { return n.Name == "blocked" }
-	if len(r.Cells) != 1 || r.Cells[0].Name() != "worker:input/before/garbage/POST-orders" || r.Cells[0].Outcome != cell.Blocked || !slices.ContainsFunc(r.Notes, isBlocked) {
+	if len(r.Cells) != 1 || r.Cells[0].Name() != "worker:input/before/garbage/POST-orders" || r.Cells[0].Outcome != cell.Blocked || !hasNote(r, note.Blocked) {
 		t.Errorf("want one cell that is blocked, and that note: %+v %v", r.Cells, r.Notes)
 	}
 }
@@ -153,19 +151,20 @@ func testApplicationWithCounter(t *testing.T, server sqlServer) {
 	}
 	flags := append(effects, "--only", "worker:offset_commit/before/kill", "--ignore", "ledger")
 	r := sweepCommand(t, nil, flags, threeProcesses.args(t, server, "books-again"))
-	wantFinding(t, r, cell.WrongValue, `word 2 of the line with "total" in --effects is 6985, and 6155 without faults`, "probably a counter was changed twice")
+	wantFinding(t, r, problem{outcome: cell.WrongValue, sink: "effects", direction: tooHigh, data: data{"total", "6985", "6155"}})
 }
 
 func TestApplicationWithAcks1(t *testing.T) {
 	tier.Need(t, tier.Full)
 	t.Parallel()
-	wantFinding(t, sweepCommand(t, nil, []string{"--only", "lose"}, forwarding.args(t, nil, "acks-1")), cell.Lost, "got 202", "use acks=all", "--allow lose")
+	r := sweepCommand(t, nil, []string{"--only", "lose"}, forwarding.args(t, nil, "acks-1"))
+	wantFinding(t, r, problem{outcome: cell.Lost, mistake: cause.WeakAcks, data: data{"202", "acks=all", "--allow lose"}})
 	flags := []string{"--brokers", "3", "--only", "lose"}
-	wantFinding(t, sweepCommand(t, nil, flags, forwarding.args(t, nil, "acks-1")), cell.Lost, "got 202", "use acks=all")
+	wantFinding(t, sweepCommand(t, nil, flags, forwarding.args(t, nil, "acks-1")), problem{outcome: cell.Lost, mistake: cause.WeakAcks, data: data{"202", "acks=all"}})
 	wantExactlyOnce(t, sweepCommand(t, nil, flags, forwarding.args(t, nil, "")))
 }
 
-// TestRightApplications runs a few cells of the corrected programs. In the full tier it runs five whole sweeps of each.
+// TestRightApplications runs a few cells of the corrected programs. In the weekly tier it runs five whole sweeps of each.
 func TestRightApplications(t *testing.T) {
 	t.Parallel()
 	testRightApplications(t, postgres.Get(t))
@@ -181,9 +180,9 @@ func testRightApplications(t *testing.T, server sqlServer) {
 			}
 			sweeps, flags := repeats(server, 5), []string{}
 			if quickCells == "" {
-				tier.Need(t, tier.Full)
+				tier.Need(t, tier.Weekly)
 			}
-			if !tier.Runs(tier.Full) { // a whole sweep takes the machine for its own
+			if !tier.Runs(tier.Weekly) { // a whole sweep takes the machine for its own
 				t.Parallel()
 				sweeps, flags = 1, []string{"--only", quickCells}
 			}
@@ -221,15 +220,15 @@ func testApplicationPromises(t *testing.T, server sqlServer) {
 	}
 	t.Run("a repeated record is a note", func(t *testing.T) {
 		r := sweep(t, "--only", "produce/after/kill")
-		if wantExactlyOnce(t, r); !slices.ContainsFunc(r.Notes, func(n note.Note) bool { return n.Name == "repeated" }) {
+		if wantExactlyOnce(t, r); !hasNote(r, note.Repeated) {
 			t.Errorf("the notes are %v", r.Notes)
 		}
 	})
 	t.Run("unless its topic is exactly once", func(t *testing.T) {
-		wantFinding(t, sweep(t, "--only", "produce/after/kill", "--expect", "orders=exactly-once"), cell.Duplicated, `more than once in topic "orders"`)
+		wantFinding(t, sweep(t, "--only", "produce/after/kill", "--expect", "orders=exactly-once"), problem{outcome: cell.Duplicated, mistake: cause.Resends, sink: "orders"})
 	})
 	t.Run("--retry", func(t *testing.T) {
-		wantFinding(t, sweep(t, "--only", "DATABASE_URL/after/cut/POST-orders.1", "--retry"), cell.Duplicated, "after a retry", "let callers send an Idempotency-Key")
+		wantFinding(t, sweep(t, "--only", "DATABASE_URL/after/cut/POST-orders.1", "--retry"), problem{outcome: cell.Duplicated, mistake: cause.WeakKey, data: data{"Idempotency-Key"}})
 	})
 }
 
@@ -274,16 +273,17 @@ const oneOrder = `{"ref": "o-01", "cents": 1}`
 // TestApplicationAtFixedAddress has a port in its URLs, and the broker's address in its settings.
 func TestApplicationAtFixedAddress(t *testing.T) {
 	tier.Need(t, tier.Full)
+	t.Parallel()
 	pg, address := postgres.Get(t), freeAddress(t)
 	args := threeProcesses.args(t, pg, "books-again")
 	args[1], args[3] = requestsTo(t, address, oneOrder), "PORT="+address[strings.LastIndex(address, ":")+1:]
 	r, p := sweepProcess(t, nil, []string{"--listen", freeAddress(t), "--only", "produce/after/kill"}, args)
-	wantFinding(t, r, cell.Duplicated, "the program was killed after a Produce")
-	if !strings.Contains(p.Stderr.String(), "killed and started together") {
+	wantFinding(t, r, problem{outcome: cell.Duplicated})
+	if r.Cells[0].Process != "" || !strings.Contains(p.Stderr.String(), "--listen") {
 		t.Error("the sweep does not say that it cannot tell the processes apart")
 	}
 	r, p = sweepProcess(t, nil, []string{"--only", "api:kill"}, args)
-	if wantExactlyOnce(t, r); r.Parallel != 1 || !strings.Contains(p.Stderr.String(), "one run at a time, because of the fixed address "+address) {
+	if wantExactlyOnce(t, r); r.Parallel != 1 || !strings.Contains(p.Stderr.String(), address) {
 		t.Errorf("%d runs at a time", r.Parallel)
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/judge/cause"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
@@ -25,8 +26,10 @@ func testApplicationWithBackground(t *testing.T, server sqlServer) {
 	t.Run("right", func(t *testing.T) {
 		t.Parallel()
 		r := sweepCommand(t, nil, []string{"--only", "kill", "--only", "cut"}, a.args(t, server, ""))
-		wantNote(t, r, `table "orders" and topic "orders" without any input`)
-		wantNote(t, r, `table "outbox" is not judged`)
+		wantNote(t, r, note.Background, "orders")
+		if wantNote(t, r, note.Background, "outbox"); hasNote(r, note.Background, "orders", "outbox") {
+			t.Errorf("the outbox is judged as the orders are: %v", r.Notes)
+		}
 		isAtCommit := func(c result.CellResult) bool {
 			return strings.EqualFold(c.Call, "commit") && c.Outcome == cell.ExactlyOnce
 		}
@@ -37,7 +40,7 @@ func testApplicationWithBackground(t *testing.T, server sqlServer) {
 	t.Run("commits-first", func(t *testing.T) {
 		t.Parallel()
 		r := sweepCommand(t, nil, []string{"--only", "DATABASE_URL/after/kill"}, a.args(t, server, "commits-first"))
-		wantFinding(t, r, cell.HalfDone, `It is in table "orders", and not in topic "orders"`)
+		wantFinding(t, r, problem{outcome: cell.HalfDone, mistake: cause.WritesApart, sink: "orders"})
 	})
 }
 
@@ -49,24 +52,17 @@ func TestServiceWithBackground(t *testing.T) {
 	t.Run("right", func(t *testing.T) {
 		t.Parallel()
 		r := sweepService(t, nil, "relay-timer", "", append(flags, "--expect", "at-least-once")...)
-		wantNote(t, r, `topic "invoices" without any input`)
+		wantNote(t, r, note.Background, "invoices")
 		if !r.Passed() || r.Undecided > 0 {
 			t.Errorf("want a pass: %+v", r.Cells)
 		}
 	})
 	t.Run("a timer that leaves it quiet", func(t *testing.T) {
 		t.Parallel()
-		wantNote(t, sweepService(t, []string{"EVERY=3s"}, "relay-timer", "", "--list"), `topic "invoices" without any input`)
+		wantNote(t, sweepService(t, []string{"EVERY=3s"}, "relay-timer", "", "--list"), note.Background, "invoices")
 	})
 	t.Run("it repeats", func(t *testing.T) {
 		t.Parallel()
-		wantFinding(t, sweepService(t, nil, "relay-timer", "", flags...), cell.Duplicated, "the input was read again")
+		wantFinding(t, sweepService(t, nil, "relay-timer", "", flags...), problem{outcome: cell.Duplicated, mistake: cause.RepeatsWork, sink: "invoices"})
 	})
-}
-
-func wantNote(t *testing.T, r result.Result, words string) {
-	t.Helper()
-	if !slices.ContainsFunc(r.Notes, func(n note.Note) bool { return strings.Contains(n.Text, words) }) {
-		t.Errorf("no note has %q: %v", words, r.Notes)
-	}
 }

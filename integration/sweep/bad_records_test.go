@@ -9,6 +9,10 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/judge/cause"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/note"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
+	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
 	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
 	"github.com/fencepostmq/fencepost/internal/testkit/servertest"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
@@ -16,32 +20,38 @@ import (
 
 func TestDependencyBadRecords(t *testing.T) {
 	t.Parallel()
-	for _, c := range []struct {
-		name       string
-		tier       tier.Tier
-		bug, flags string
-		code       int
-		says       []string
-	}{
-		{"right", tier.EndToEnd, "", "--only unstorable --only empty-object --forbid blocked", 0, []string{"lost or duplicated under 2 faults"}},
-		{"a poll is dropped without a commit", tier.EndToEnd, "drops-poll", "--only unstorable", 1, []string{"drops good records together with a bad one"}},
-		{"a forbidden block", tier.EndToEnd, "exits-if-rejected", "--only unstorable --forbid blocked", 1, []string{
-			"--- Bug 1: a partition was blocked", "this fails because of --forbid blocked", `id="zq\u0000zq"`, "at DATABASE_URL got ", "its log: ", "repeat with: fencepost sweep --only input/before/unstorable/first --forbid blocked",
-		}},
-		{"a block passes", tier.Full, "exits-if-incomplete", "--only empty-object", 0, []string{"a partition blocked by one record", "--forbid blocked"}},
-		{"garbage is allowed", tier.Full, "drops-poll", "--only unstorable --allow garbage", 0, []string{"1 fault lost records"}},
-	} {
-		t.Run(c.name, func(t *testing.T) {
-			tier.Need(t, c.tier)
-			t.Parallel()
-			flags := append(strings.Fields(c.flags), "--input=orders="+ordersFile(t), withTables(t, "schema.sql"))
-			code, p := commandtest.Run(t, slices.Concat([]string{"sweep"}, flags, service(t, "sql-validates", c.bug))...)
-			out := p.Stdout.String()
-			if code != c.code || slices.ContainsFunc(c.says, func(words string) bool { return !strings.Contains(out, words) }) {
-				t.Errorf("exit code %d, want %d and %q:\n%s", code, c.code, c.says, out)
-			}
-		})
+	sweep := func(t *testing.T, need tier.Tier, bug string, flags ...string) result.Result {
+		tier.Need(t, need)
+		t.Parallel()
+		return sweepCommand(t, nil, append(flags, "--input=orders="+ordersFile(t), withTables(t, "schema.sql")), service(t, "sql-validates", bug))
 	}
+	t.Run("right", func(t *testing.T) {
+		r := sweep(t, tier.EndToEnd, "", "--only", "unstorable", "--only", "empty-object", "--forbid", "blocked")
+		wantCells(t, r, 2, cell.ExactlyOnce)
+		wantState(t, r, result.Passed)
+	})
+	t.Run("a poll is dropped without a commit", func(t *testing.T) {
+		wantFinding(t, sweep(t, tier.EndToEnd, "drops-poll", "--only", "unstorable"), problem{outcome: cell.Lost, mistake: cause.DropsBatch})
+	})
+	t.Run("a forbidden block", func(t *testing.T) {
+		r := sweep(t, tier.EndToEnd, "exits-if-rejected", "--only", "unstorable", "--forbid", "blocked")
+		wantCellsWith(t, r, 1, problem{outcome: cell.Blocked, forbiddenBy: "blocked", data: data{`id="zq\u0000zq"`, "DATABASE_URL"}})
+		const repeat = "fencepost sweep --only input/before/unstorable/first --forbid blocked"
+		if r.Broken != 1 || r.Findings[0].Log == nil || !strings.HasPrefix(r.Findings[0].Repeat, repeat) {
+			t.Errorf("want a bug with a log and the command %q, got %+v", repeat, r.Findings)
+		}
+	})
+	t.Run("a block passes", func(t *testing.T) {
+		r := sweep(t, tier.Full, "exits-if-incomplete", "--only", "empty-object")
+		wantCells(t, r, 1, cell.Blocked)
+		wantNote(t, r, note.Blocked)
+		wantState(t, r, result.Passed)
+	})
+	t.Run("garbage is allowed", func(t *testing.T) {
+		r := sweep(t, tier.Full, "drops-poll", "--only", "unstorable", "--allow", "garbage")
+		wantCells(t, r, 1, cell.Lost)
+		wantState(t, r, result.Passed)
+	})
 }
 
 func TestDependencyEncodedBadRecord(t *testing.T) {
@@ -49,7 +59,7 @@ func TestDependencyEncodedBadRecord(t *testing.T) {
 	t.Parallel()
 	schema := commandtest.WriteFile(t, "order.schema.json", `{"$schema": "http://json-schema.org/draft-07/schema#", "type": "object"}`)
 	flags := []string{"--only=unstorable", "--schema=orders=" + schema, "--input=orders=" + ordersFile(t), withTables(t, "schema.sql")}
-	wantFinding(t, sweepCommand(t, nil, flags, service(t, "sql-validates", "drops-poll")), cell.Lost, "a record that cannot be stored")
+	wantFinding(t, sweepCommand(t, nil, flags, service(t, "sql-validates", "drops-poll")), problem{outcome: cell.Lost, mistake: cause.DropsBatch})
 }
 
 // TestDependencyBadRecordWithoutOutput has programs that write nothing for some good records, and nothing for the bad one.
@@ -93,13 +103,14 @@ func TestDependencyCopiedRecord(t *testing.T) {
 // TestDependencyCopyIsNotRejected has passes that must say what they have not tested.
 func TestDependencyCopyIsNotRejected(t *testing.T) {
 	t.Parallel()
-	for design, why := range map[string]string{"notes": "has accepted the added record", "prices": "no call has failed"} {
+	// Only the wording tells the two reasons apart.
+	for design, why := range map[string]string{"notes": "accepted", "prices": "skipped"} {
 		t.Run(design, func(t *testing.T) {
 			tier.Need(t, tier.EndToEnd)
 			t.Parallel()
 			input := twelveRecords(t, `{"note": "n-%[1]d", "item": 70%02[1]d, "cents": 4%02[1]d5}`)
 			r := sweepCommand(t, nil, []string{input, withTables(t, "thresholds.sql"), "--only=unstorable"}, service(t, design, ""))
-			if wantWholePass(t, r); !strings.Contains(fmt.Sprint(r.NotTried), why) {
+			if wantWholePass(t, r); !hasUntried(r, "cells#unusual-input", why) {
 				t.Errorf("not tried lacks %q: %v", why, r.NotTried)
 			}
 		})
@@ -108,31 +119,41 @@ func TestDependencyCopyIsNotRejected(t *testing.T) {
 
 func TestDependencyHugeNumbers(t *testing.T) {
 	t.Parallel()
-	const offer = "(use --only '*' --only huge-numbers)"
-	for _, c := range []struct {
-		name, design, flags string
-		tier                tier.Tier
-		input               func(*testing.T) string
-		code                int
-		says, lacks         string
-	}{
-		{"damage is unproven", "freezes", "--only huge-numbers --strict --forbid differs", tier.EndToEnd, bookings, 3, "sweep --forbid huge-numbers=unproven", offer},
-		{"it is forbidden", "freezes", "--only input/before --forbid huge-numbers", tier.Full, bookings, 1, "/first --forbid huge-numbers", offer},
-		{"a text can change", "freezes", "--only unstorable", tier.Full, bookings, 0, "PASSED", "huge-numbers"},
-		{"no text can change", "meter", "--only unstorable", tier.EndToEnd, func(t *testing.T) string {
-			return twelveRecords(t, `{"meter": "hall", "seq": 10%02[1]d, "watts": 7%02[1]d5}`)
-		}, 0, offer, "to fail for this"},
-	} {
-		t.Run(c.name, func(t *testing.T) {
-			tier.Need(t, c.tier)
-			t.Parallel()
-			flags := append(strings.Fields(c.flags), c.input(t), withTables(t, "thresholds.sql"))
-			code, p := commandtest.Run(t, slices.Concat([]string{"sweep"}, flags, service(t, c.design, ""))...)
-			if out := p.Stdout.String(); code != c.code || !strings.Contains(out, c.says) || strings.Contains(out, c.lacks) {
-				t.Errorf("exit code %d, want %d with %q and without %q:\n%s%s", code, c.code, c.says, c.lacks, out, p.Stderr.String())
-			}
-		})
+	// sweep fails unless the report offers the cell as expected.
+	sweep := func(t *testing.T, design, input string, offers bool, flags ...string) result.Result {
+		r := sweepCommand(t, nil, append(flags, input, withTables(t, "thresholds.sql")), service(t, design, ""))
+		// The short report shows only an offer with a reason.
+		isOffer := func(u trial.Untried) bool { return u.Flag == "--only '*' --only huge-numbers" && u.Why != "" }
+		if slices.ContainsFunc(r.NotTried, isOffer) != offers {
+			t.Errorf("want the offer of huge-numbers: %t; not tried are %v", offers, r.NotTried)
+		}
+		return r
 	}
+	t.Run("damage is unproven", func(t *testing.T) {
+		t.Parallel()
+		r := sweep(t, "freezes", bookings(t), false, "--only", "huge-numbers", "--strict", "--forbid", "differs")
+		wantQuestion(t, r, result.Question{Values: []string{"huge-numbers=unproven"}})
+	})
+	t.Run("it is forbidden", func(t *testing.T) {
+		tier.Need(t, tier.Full)
+		t.Parallel()
+		r := sweep(t, "freezes", bookings(t), false, "--only", "input/before", "--forbid", "huge-numbers")
+		if r.Broken == 0 || !strings.Contains(r.Findings[0].Repeat, "/first --forbid huge-numbers") {
+			t.Errorf("%d cells break, with %+v", r.Broken, r.Findings)
+		}
+	})
+	t.Run("a text can change", func(t *testing.T) {
+		tier.Need(t, tier.Full)
+		t.Parallel()
+		wantState(t, sweep(t, "freezes", bookings(t), false, "--only", "unstorable"), result.Passed)
+	})
+	t.Run("no text can change", func(t *testing.T) {
+		t.Parallel()
+		r := sweep(t, "meter", twelveRecords(t, `{"meter": "hall", "seq": 10%02[1]d, "watts": 7%02[1]d5}`), true, "--only", "unstorable")
+		if !r.Passed() || len(r.Notes) > 0 {
+			t.Errorf("%d cells break, and the notes are %v", r.Broken, r.Notes)
+		}
+	})
 }
 
 // TestMySQLUnstorable needs a long text, because these servers store a zero byte.
@@ -140,5 +161,5 @@ func TestMySQLUnstorable(t *testing.T) {
 	t.Parallel()
 	database := servertest.StartMySQL(t).NewDatabase(t, "CREATE TABLE inbox (order_id varchar(255) PRIMARY KEY)")
 	flags := []string{"--only=unstorable", "--input=orders=" + ordersFile(t), "--dependency=DATABASE_URL=" + database}
-	wantFinding(t, sweepCommand(t, nil, flags, service(t, "sql-validates", "drops-poll")), cell.Lost, "id=(a text of 4000 characters)")
+	wantFinding(t, sweepCommand(t, nil, flags, service(t, "sql-validates", "drops-poll")), problem{outcome: cell.Lost, data: data{"id", "4000"}})
 }

@@ -9,12 +9,13 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/fencepostmq/fencepost/internal/sweep/model/story"
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
 	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
 
-// TestDependencyBaseline takes a service with two independent bugs from red to green. In the full tier it runs all cells, and ten sweeps
+// TestDependencyBaseline takes a service with two independent bugs from red to green. In the weekly tier it runs all cells, and ten sweeps
 // against its own report.
 func TestDependencyBaseline(t *testing.T) {
 	t.Parallel()
@@ -24,7 +25,7 @@ func TestDependencyBaseline(t *testing.T) {
 func testDependencyBaseline(t *testing.T, server sqlServer) {
 	saved, same := filepath.Join(t.TempDir(), "known.json"), repeats(server, 10)
 	var cells []string
-	if !tier.Runs(tier.Full) {
+	if !tier.Runs(tier.Weekly) {
 		cells, same = []string{"--only", "DATABASE_URL/before/cut/*", "--only", "DATABASE_URL/before/pause/*", "--only", "garbage"}, 0
 	}
 	// With two partitions, two instances race in the cell join, which then shows the bug checks-first only in some sweeps.
@@ -48,9 +49,13 @@ func testDependencyBaseline(t *testing.T, server sqlServer) {
 	if len(first.Findings) != 2 {
 		t.Fatalf("%d findings, want 2: %+v", len(first.Findings), first.Findings)
 	}
-	for i, want := range []string{"<- missing", "2: INSERT INTO ledger (1 row)"} {
-		if got := storyText(first.Findings[i]); !strings.Contains(got, want) {
-			t.Errorf("the story lacks %q:\n%s", want, got)
+	lacksStep := func(row story.Row) bool { return row.Faulty.Mark != "" && row.Usual.Text != "" }
+	repeatsInsert := func(row story.Row) bool {
+		return row.Faulty.Mark != "" && strings.Contains(row.Faulty.Text, "INSERT INTO ledger")
+	}
+	for i, isWanted := range []func(story.Row) bool{lacksStep, repeatsInsert} {
+		if s := first.Findings[i].Story; s == nil || !slices.ContainsFunc(s.Rows, isWanted) {
+			t.Errorf("the story of finding %d does not mark its step: %+v", i+1, s)
 		}
 	}
 	for range same {
@@ -64,18 +69,6 @@ func testDependencyBaseline(t *testing.T, server sqlServer) {
 		t.Parallel()
 		wantChanges(t, "swallows-errors,checks-first,skips-the-rest", "new: lost in ledger after bad input", "still there: "+doubled, "still there: "+lost)
 	})
-}
-
-// storyText returns the steps of a finding's record with the fault.
-func storyText(f result.Finding) string {
-	var lines []string
-	for i := 0; f.Story != nil && i < len(f.Story.Rows); i++ {
-		line := f.Story.Rows[i].Faulty
-		if lines = append(lines, line.Text); line.Mark != "" {
-			lines[i] += " <- " + line.Mark
-		}
-	}
-	return strings.Join(lines, "\n")
 }
 
 func TestBaselineIsNotReplaced(t *testing.T) {

@@ -33,7 +33,7 @@ produce a
 
 func TestBootJar(t *testing.T) {
 	t.Parallel()
-	const again = "begins again with your command"
+	const again = "--plain-starts" // the sweep offers it when it begins again with the user's command
 	for name, c := range map[string]struct {
 		flags                     []string
 		launcher, tool, extracted string
@@ -71,7 +71,7 @@ func TestBootJar(t *testing.T) {
 			if got := strings.Join(strings.Fields(string(starts)), " "); got != c.starts {
 				t.Errorf("the starts are %q, want %q: %v", got, c.starts, err)
 			}
-			if slices.Contains(r.Tuned, "the Spring Boot jar is extracted") != (c.says == "" && strings.Contains(c.starts, "extracted")) {
+			if (data{"jar"}).inAny(r.Tuned) != (c.says == "" && strings.Contains(c.starts, "extracted")) {
 				t.Errorf("the report says %q", r.Tuned)
 			}
 		})

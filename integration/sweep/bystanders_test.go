@@ -32,7 +32,7 @@ func TestStatusRow(t *testing.T) {
 		want  result.State
 	}{
 		"it counts since the start": {tier.EndToEnd, "", []string{"--only=offset_commit/after/kill"}, result.Undecided},
-		"in a whole sweep":          {tier.Full, "", nil, result.Undecided},
+		"in a whole sweep":          {tier.Weekly, "", nil, result.Undecided},
 		"it is the only output":     {tier.Full, "", []string{"--only=offset_commit/after/kill", "--ignore=sales"}, result.Failed},
 		"it adds to a stored total": {tier.Full, "not-idempotent", []string{"--only=offset_commit/before/kill"}, result.Failed},
 	} {
@@ -42,7 +42,7 @@ func TestStatusRow(t *testing.T) {
 			r := sweepCommand(t, nil, append(c.flags, bookings(t), withTables(t, "bystanders.sql")), service(t, "status-row", c.bug))
 			wantState(t, r, c.want)
 			offersFlag := func(f result.Finding) bool {
-				return strings.Contains(f.Advice, "only a status, use --ignore worker_status.handled")
+				return strings.Contains(f.Advice, "--ignore worker_status.handled")
 			}
 			if slices.ContainsFunc(r.Findings, offersFlag) != (c.want == result.Undecided) {
 				t.Errorf("the findings are %+v", r.Findings)
@@ -60,8 +60,8 @@ func TestRepeatOfRelay(t *testing.T) {
 		process, advice string // "" if the sweep passes
 	}{
 		"an equal record": {tier.EndToEnd, []string{"intake", "receipts"}, []string{afterSend}, "", ""},
-		"another key":     {tier.Full, []string{"intake", "receipts new-key"}, []string{afterSend}, "receipts", "the same key and value"},
-		"a strict topic":  {tier.Full, []string{"intake", "receipts"}, []string{afterSend, "--expect=receipts=exactly-once"}, "receipts", "let the readers drop repeats"},
+		"another key":     {tier.Full, []string{"intake", "receipts new-key"}, []string{afterSend}, "receipts", "same key"},
+		"a strict topic":  {tier.Full, []string{"intake", "receipts"}, []string{afterSend, "--expect=receipts=exactly-once"}, "receipts", "--expect receipts=exactly-once"},
 		"two rows":        {tier.Full, []string{"intake not-idempotent", "receipts"}, []string{"--only=intake:offset_commit/before/kill/first"}, "intake", ""},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -69,8 +69,7 @@ func TestRepeatOfRelay(t *testing.T) {
 			t.Parallel()
 			r := sweepProcesses(t, c.designs, c.flags...)
 			wantCells(t, r, 1, cell.Duplicated)
-			hasNote := slices.ContainsFunc(r.Notes, func(n note.Note) bool { return n.Name == note.Repeated })
-			if passes := c.process == ""; r.Passed() != passes || hasNote != passes {
+			if passes := c.process == ""; r.Passed() != passes || hasNote(r, note.Repeated) != passes {
 				t.Fatalf("the sweep is %s, with the notes %v", r.State(), r.Notes)
 			}
 			if c.process != "" {

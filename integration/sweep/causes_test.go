@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/judge/cause"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
 
@@ -16,17 +17,17 @@ func TestDependencyCauses(t *testing.T) {
 	t.Run("acks=0", func(t *testing.T) {
 		t.Parallel()
 		r := sweepCommand(t, nil, append([]string{"--topic", "invoices", "--only", "produce/before/fatal/first"}, input...), service(t, "no-acks", ""))
-		wantFinding(t, r, cell.Lost, "the producer has acks=0", "set acks=all")
+		wantFinding(t, r, problem{outcome: cell.Lost, mistake: cause.WeakAcks, data: data{"acks=0", "acks=all"}})
 	})
 	t.Run("acks=1", func(t *testing.T) {
 		t.Parallel()
 		r := sweepCommand(t, nil, append([]string{"--topic", "invoices", "--only", "produce/after/disconnect/first"}, input...), service(t, "relay", "acks-1"))
-		wantFinding(t, r, cell.Duplicated, "after an error or a lost response", "remove kgo.DisableIdempotentWrite and kgo.RequiredAcks")
+		wantFinding(t, r, problem{outcome: cell.Duplicated, mistake: cause.Resends, data: data{"kgo.DisableIdempotentWrite", "kgo.RequiredAcks"}})
 	})
 	t.Run("acks=1 and one broker", func(t *testing.T) {
 		t.Parallel()
 		flags := append([]string{"--topic", "invoices", "--expect", "at-least-once", "--only", "lose"}, input...)
-		wantFinding(t, sweepCommand(t, nil, flags, service(t, "relay", "acks-1")), cell.Lost, "before a follower had it", "use acks=all", "--allow lose")
+		wantFinding(t, sweepCommand(t, nil, flags, service(t, "relay", "acks-1")), problem{outcome: cell.Lost, mistake: cause.WeakAcks, data: data{"acks=all", "--allow lose"}})
 		if r := sweepCommand(t, nil, append(flags, "--allow", "lose"), service(t, "relay", "acks-1")); !r.Passed() {
 			t.Error("the sweep fails with --allow lose")
 		}
@@ -35,7 +36,7 @@ func TestDependencyCauses(t *testing.T) {
 		tier.Need(t, tier.Full)
 		t.Parallel()
 		flags := []string{"--effects", "cat {dir}/ledger", "--setup", "touch {dir}/ledger", "--only", "fetch/after/pause"}
-		wantFinding(t, sweepCommand(t, nil, append(flags, input...), service(t, "rewrites", "")), cell.Lost, "was right until the paused instance went on", "let the store reject its writes")
+		wantFinding(t, sweepCommand(t, nil, append(flags, input...), service(t, "rewrites", "")), problem{outcome: cell.Lost, mistake: cause.Overwrites})
 	})
 }
 
@@ -48,5 +49,5 @@ func TestDependencyDropsTable(t *testing.T) {
 
 func testDependencyDropsTable(t *testing.T, server sqlServer) {
 	flags := append(dependencyFlags(t, server, "recreates"), "--only", "offset_commit/after/kill")
-	wantFinding(t, sweepCommand(t, nil, flags, service(t, "recreates", "")), cell.Lost, `ran "DROP TABLE IF EXISTS parcels" when it started again`, "keep the tables")
+	wantFinding(t, sweepCommand(t, nil, flags, service(t, "recreates", "")), problem{outcome: cell.Lost, mistake: cause.WipesTables, data: data{"DROP TABLE IF EXISTS parcels"}})
 }

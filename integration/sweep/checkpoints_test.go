@@ -20,7 +20,7 @@ func TestSecondRunAfterAbort(t *testing.T) {
 	const kill = "end_txn/before/kill/first"
 	runs := filepath.Join(t.TempDir(), "runs")
 	r := sweepService(t, nil, "checkpoints", "", "--only", kill, "--teardown", `echo "$FENCEPOST_CELL" >>`+text.ShellWord(runs))
-	if c := wantCell(t, r, kill, cell.ExactlyOnce); c.Breaks || !strings.Contains(c.Note, "as Flink does") {
+	if c := wantCell(t, r, kill, cell.ExactlyOnce); c.Breaks || !strings.Contains(c.Note, "--abort-transactions") {
 		t.Errorf("breaks is %v, with the note %q; want a pass after a wait for the transaction", c.Breaks, c.Note)
 	}
 	if n := strings.Count(readFile(t, runs), kill); n != 2 {

@@ -35,14 +35,13 @@ func testApplicationWithClaims(t *testing.T, server sqlServer) {
 	wide := strings.Replace(due, "id,", "coalesce("+strings.Repeat("id, ", 300)+"id),", 1)
 	for name, c := range map[string]struct {
 		env     []string
-		want    cell.Outcome
-		report  string
+		want    problem
 		isQuick bool
 	}{
-		"a long poll and a join": {env: []string{"POLL=" + wide, "CLAIM=" + join}, want: cell.ExactlyOnce, isQuick: true},
-		"a procedure":            {env: []string{"POLL=" + due, "CLAIM=CALL claim($1)"}, want: cell.Undecided, report: `cannot tell what "CALL claim(`},
-		"a lock west of UTC":     {env: []string{"POLL=" + all, lock, unlock, "TZ=America/New_York"}, want: cell.ExactlyOnce},
-		"a lock east of UTC":     {env: []string{"POLL=" + all, lock, unlock, "TZ=Asia/Kolkata"}, want: cell.ExactlyOnce},
+		"a long poll and a join": {env: []string{"POLL=" + wide, "CLAIM=" + join}, want: problem{outcome: cell.ExactlyOnce}, isQuick: true},
+		"a procedure":            {env: []string{"POLL=" + due, "CLAIM=CALL claim($1)"}, want: problem{outcome: cell.Undecided, data: data{"CALL claim"}}},
+		"a lock west of UTC":     {env: []string{"POLL=" + all, lock, unlock, "TZ=America/New_York"}, want: problem{outcome: cell.ExactlyOnce}},
+		"a lock east of UTC":     {env: []string{"POLL=" + all, lock, unlock, "TZ=Asia/Kolkata"}, want: problem{outcome: cell.ExactlyOnce}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if !c.isQuick {
@@ -54,7 +53,7 @@ func testApplicationWithClaims(t *testing.T, server sqlServer) {
 				flags = append(flags, "--env", entry)
 			}
 			url := server.NewDatabase(t, schema+"CREATE PROCEDURE claim(n bigint) "+body)
-			wantCells(t, sweepRelay(t, url, "api-claims", "", flags...), 1, c.want, c.report)
+			wantCellsWith(t, sweepRelay(t, url, "api-claims", "", flags...), 1, c.want)
 		})
 	}
 }

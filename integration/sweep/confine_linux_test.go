@@ -19,6 +19,7 @@ import (
 
 	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/guard/confine"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
 	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
@@ -28,6 +29,7 @@ import (
 	"github.com/fencepostmq/fencepost/kafkatest"
 )
 
+// refused begins the error that ends a sweep, and the same line of init.
 const refused = "refused a connection to "
 
 // confinedFolder has the command, the service and its input, where any user can use them.
@@ -117,7 +119,7 @@ func TestConfineRedis(t *testing.T) {
 			wantChanged(t, original, false)
 			port := original[strings.LastIndexByte(original, ':'):]
 			r, _ := sweepScript(t, script, "--dependency", "REDIS_URL="+original, "--may-connect", "localhost"+port)
-			wantNote(t, r, "may reach the original of --dependency REDIS_URL")
+			wantNote(t, r, note.Bypass, "--may-connect localhost"+port, "--dependency REDIS_URL")
 			wantChanged(t, original, true)
 		})
 	}
@@ -159,10 +161,10 @@ func TestConfineOtherServers(t *testing.T) {
 		address, call, calls := startStub(t)
 		cache := servertest.Redis(t)
 		r, code := sweepScript(t, call+`; redis-cli -u "$CACHE" incr starts`+thenServe, "--env", "CACHE="+cache, "--may-connect", strings.Replace(address, ".2:", ".1:", 1))
-		wantNote(t, r, refused+address+", an HTTP server; to allow it, add --may-connect "+address)
-		wantNote(t, r, "probably Redis; to give each run a copy, add --dependency 'CACHE=")
-		wantUnproven(t, r, "offset_commit/before/kill/first", cell.Duplicated, "even without faults the sweep has "+refused)
-		wantMatches(t, strings.Join(r.Untested, "\n"), "has not reached Redis")
+		wantNote(t, r, note.Refused, "HTTP", "--may-connect "+address)
+		wantNote(t, r, note.Refused, "Redis", "--dependency 'CACHE")
+		wantUnproven(t, r, "offset_commit/before/kill/first", cell.Duplicated, "Redis")
+		wantUntested(t, r, "Redis")
 		if code != 3 || calls.Load() != 0 || slices.ContainsFunc(r.Notes, note.Note.IsAboutRealData) {
 			t.Errorf("exit code %d, %d calls, and the notes %v", code, calls.Load(), r.Notes)
 		}
@@ -171,7 +173,7 @@ func TestConfineOtherServers(t *testing.T) {
 		t.Parallel()
 		_, call, _ := startStub(t)
 		r, _ := sweepScript(t, call+thenServe)
-		wantFinding(t, r, cell.Duplicated)
+		wantFinding(t, r, problem{outcome: cell.Duplicated})
 	})
 	t.Run("only after a fault", func(t *testing.T) {
 		t.Parallel()
@@ -182,7 +184,7 @@ func TestConfineOtherServers(t *testing.T) {
 			t.Errorf("exit code %d: %+v", code, r.Findings)
 		}
 		r, _ = sweepScript(t, script, "--may-connect", address)
-		wantFinding(t, r, cell.Duplicated)
+		wantFinding(t, r, problem{outcome: cell.Duplicated})
 	})
 	t.Run("those of the run", func(t *testing.T) {
 		t.Parallel()
@@ -194,7 +196,7 @@ func TestConfineOtherServers(t *testing.T) {
 			"redis-cli -p " + own + " ping; redis-server --bind 127.0.0.1 --save '' --port " + own + " & " + await(own) + "redis-cli -p {port:web} ping": nil,
 		} {
 			r, code := sweepScript(t, script+thenServe, append(flags, "--parallel", "1", "--list")...)
-			if code != 0 || strings.Contains(fmt.Sprint(r.Notes), refused) {
+			if code != 0 || hasNote(r, note.Refused) {
 				t.Errorf("exit code %d, the error %q, and the notes %v", code, r.Error, r.Notes)
 			}
 		}
@@ -254,7 +256,7 @@ func TestConfineUnixSocket(t *testing.T) {
 		return output
 	}
 	output := sweep()
-	wantMatches(t, output, refused+socket+", .*--may-connect "+socket)
+	wantMatches(t, output, "--may-connect "+socket)
 	if wantChanged(t, original, false); strings.Contains(output, "/missing") {
 		t.Errorf("a socket that does not exist is named:\n%s", output)
 	}
@@ -267,7 +269,7 @@ func TestConfineSQLite(t *testing.T) {
 	t.Parallel()
 	const serve, write = "exec ./service relay {dir}", `sqlite3 "$DB" "update prices set cents = 0"`
 	sweep := []string{"sweep", "--list", "--input", "orders=orders.jsonl"}
-	const refusal = `refused a write to \S+/app.db.* add --may-write /`
+	const refusal = `/app.db(?s:.*) --may-write /`
 	for name, c := range map[string]struct {
 		command []string
 		script  string
@@ -312,7 +314,7 @@ func TestConfineSQLite(t *testing.T) {
 				} else if strings.Contains(stdout+stderr, "refused") {
 					t.Errorf("the run cannot use its copy:\n%s%s", stderr, stdout)
 				}
-				if strings.Contains(stdout+stderr, "filters them out") {
+				if wantCode == 8 && strings.Contains(stdout+stderr, "o-01") { // only the note about filtered records names one
 					t.Errorf("a program that has crashed is said to filter its input:\n%s%s", stderr, stdout)
 				}
 				if got := query("select cents from prices"); code != wantCode || got != "437" {
@@ -351,9 +353,9 @@ func TestConfineByDefault(t *testing.T) {
 				t.Errorf("%d calls:\n%s%s", calls.Load(), stderr, stdout)
 			}
 			if isConfined {
-				wantMatches(t, stdout+stderr, refused+address+".*--may-connect "+address, "builds the program or downloads")
+				wantMatches(t, stdout+stderr, "--may-connect "+address, regexp.QuoteMeta(confine.BuildFirst))
 			}
-			if n := strings.Count(stderr, refused); n > 1 {
+			if n := strings.Count(stderr, "--may-connect "+address); n > 1 {
 				t.Errorf("the refusal is printed %d times:\n%s", n, stderr)
 			}
 			if isConfined && strings.Contains(line, "--save") {
@@ -369,7 +371,7 @@ func TestNoAdviceToBuildAfterLocalAPI(t *testing.T) {
 	for _, line := range []string{"sweep", "--confine", "records orders --save new.jsonl"} {
 		address, call, _ := startStub(t)
 		command := slices.Concat([]string{"env", "-C", confinedFolder(t), "./fencepost"}, strings.Fields(line), []string{"--", "bash", "-c", call + "; exit 1"})
-		if _, _, stderr := runToEnd(t, command...); !strings.Contains(stderr, refused+address) || strings.Contains(stderr, "builds the program") {
+		if _, _, stderr := runToEnd(t, command...); !strings.Contains(stderr, "--may-connect "+address) || strings.Contains(stderr, confine.BuildFirst) {
 			t.Errorf("%s:\n%s", line, stderr)
 		}
 	}
@@ -412,8 +414,8 @@ func TestConfineInit(t *testing.T) {
 		if err := os.Rename(ordersFile(t), filepath.Join(dir, "orders.jsonl")); err != nil {
 			t.Fatal(err)
 		}
-		if output, code := inProject(t, dir, "sweep", "--list"); code != 0 || strings.Contains(output, "real data") {
-			t.Errorf("exit code %d:\n%s", code, output)
+		if code, r := sweepInFolder(t, dir, "--list"); code != 0 || warnsOfRealData(r) {
+			t.Errorf("exit code %d, with the notes %v", code, r.Notes)
 		}
 	})
 	t.Run("a stub and a broker in the code", func(t *testing.T) {

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/judge/cause"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
 
@@ -15,7 +16,7 @@ func TestDependencyDeadlock(t *testing.T) {
 }
 
 func testDependencyDeadlock(t *testing.T, server sqlServer) {
-	pair{"sql-repeats", "drops-rejected", "deadlock", dependencyFlags(t, server, "sql-repeats"), "committed after a deadlock", cell.ExactlyOnce}.check(t)
+	pair{"sql-repeats", "drops-rejected", "deadlock", dependencyFlags(t, server, "sql-repeats"), problem{outcome: cell.Lost, mistake: cause.CommitsPastFailure}, cell.ExactlyOnce}.check(t)
 	t.Run("it exits", func(t *testing.T) {
 		tier.Need(t, tier.Full)
 		t.Parallel()

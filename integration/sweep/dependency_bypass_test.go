@@ -40,25 +40,35 @@ func oneCell(t *testing.T, url string, more ...string) []string {
 	return append([]string{"--input", "orders=" + ordersFile(t), "--dependency", "DATABASE_URL=" + url, "--only", "offset_commit/before/kill/first"}, more...)
 }
 
-func wantBypassNote(t *testing.T, r result.Result, words string) {
+// connects is the only sign that a note is about the program's own connection, and not that of an unknown client.
+const connects = "connects"
+
+func wantBypassNote(t *testing.T, r result.Result, want ...string) {
 	t.Helper()
-	if !r.Passed() || !slices.ContainsFunc(r.Notes, func(n note.Note) bool { return n.Name == "bypass" && strings.Contains(n.Text, words) }) {
-		t.Errorf("%d cells break, and the notes are %v; want a pass with %q", r.Broken, r.Notes, words)
-	}
+	wantState(t, r, result.Passed)
+	wantNote(t, r, note.Bypass, want...)
 }
 
 // wantStop wants the error about a write past the proxy before the first cell.
 func wantStop(t *testing.T, database string, args ...[]string) {
 	t.Helper()
-	p := commandtest.Start(t, nil, "", commandtest.Path(t), slices.Concat(args...)...)
+	command, isSweep := slices.Concat(args...), args[0][0] == "sweep"
+	report, read := jsonReport(t)
+	if isSweep {
+		command = slices.Insert(command, 1, report)
+	}
+	p := commandtest.Start(t, nil, "", commandtest.Path(t), command...)
 	<-p.Ended
+	if isSweep && read().Planned > 0 {
+		t.Error("the sweep has come to its cells")
+	}
 	output := p.Stdout.String() + p.Stderr.String()
 	for _, words := range []string{fmt.Sprintf(`your database %q has been changed, first in table "latest": the program writes`, path.Base(database)), "={DATABASE_URL}"} {
 		if !strings.Contains(output, words) {
 			t.Errorf("the output lacks %q", words)
 		}
 	}
-	if code, rows := p.Wait(t), usersRows(t, database); code != 2 || rows == "0" || strings.Contains(output, "only one of two") || strings.Contains(output, "at a time") {
+	if code, rows := p.Wait(t), usersRows(t, database); code != 2 || rows == "0" || strings.Contains(output, "only one of two") {
 		t.Errorf("exit code %d with %s rows in the user's database, want 2 with some", code, rows)
 	}
 }
@@ -137,10 +147,11 @@ func TestDependencyBypass(t *testing.T) {
 		wantStop(t, database, oneCell(t, database)[:4], reporting(database+"?sslmode=disable"), service(t, "sql-pools", ""))
 	})
 	run("a pool that writes only in cells", !quick, func(t *testing.T, database string) {
-		flags := oneCell(t, database, "--only", "offset_commit/before/kill/last", "--parallel", "1")
+		report, read := jsonReport(t)
+		flags := oneCell(t, database, "--only", "offset_commit/before/kill/last", "--parallel", "1", report)
 		p := commandtest.Start(t, nil, "", commandtest.Path(t), slices.Concat(sweep, flags, reporting(database+"?sslmode=disable"), service(t, "sql-pools", "writes-in-cells"))...)
 		<-p.Ended
-		if output := p.Stdout.String() + p.Stderr.String(); p.Wait(t) != 2 || !strings.Contains(output, "the program writes to it") || strings.Contains(output, "[1/") {
+		if output := p.Stdout.String() + p.Stderr.String(); p.Wait(t) != 2 || !strings.Contains(output, "the program writes to it") || len(read().Cells) > 0 {
 			t.Errorf("exit code %d, want 2 in the first cell", p.Wait(t))
 		}
 	})
@@ -152,22 +163,22 @@ func TestDependencyBypass(t *testing.T) {
 	run("a pool that reads, and --setup that writes", quick, func(t *testing.T, database string) {
 		flags := oneCell(t, database, "--setup", `psql "$REPORTING_URL" -c "INSERT INTO latest VALUES ('{run}')"`)
 		r := sweepCommand(t, nil, append(flags, reporting(database+"?sslmode=disable")...), service(t, "sql-pools", "reads"))
-		wantBypassNote(t, r, "the program connects to your database")
-		wantBypassNote(t, r, "cannot tell by whom")
-		wantRows(t, database, "5") // of three runs without faults, the second delivery, and the cell
+		wantBypassNote(t, r, connects)
+		wantBypassNote(t, r, "latest") // the table has changed, which does not end the sweep
+		wantRows(t, database, "5")     // of three runs without faults, the second delivery, and the cell
 	})
 	run("the user's psql and another sweep", !quick, func(t *testing.T, database string) {
 		args := slices.Concat(sweep, oneCell(t, database), reporting(database+"?sslmode=disable"), service(t, "sql-pools", "reads"))
 		other := commandtest.Start(t, nil, "", commandtest.Path(t), slices.Concat(sweep, oneCell(t, database), service(t, "sql-inbox", ""))...)
-		other.Find(t, &other.Stderr, "each run repeats")
+		other.Find(t, &other.Stderr, "DATABASE_URL")
 		p := commandtest.Start(t, nil, "", commandtest.Path(t), args...)
-		p.Find(t, &p.Stderr, "the program connects to your database")
+		p.Find(t, &p.Stderr, connects)
 		for n := range 20 {
 			servertest.MustQuery(t, database, fmt.Sprintf("INSERT INTO latest VALUES ('%d'); SELECT pg_sleep(%[1]d * 0.005)", n))
 		}
 		<-p.Ended
 		<-other.Ended
-		if wantRows(t, database, "20"); p.Wait(t) != 0 || other.Wait(t) != 0 || !strings.Contains(p.Stderr.String(), "cannot tell by whom") {
+		if wantRows(t, database, "20"); p.Wait(t) != 0 || other.Wait(t) != 0 || !(data{"latest"}).in(p.Stderr.String()) {
 			t.Errorf("exit codes %d and %d, want 0 and a note", p.Wait(t), other.Wait(t))
 		}
 	})

@@ -16,7 +16,6 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/cell"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
 	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
 	"github.com/fencepostmq/fencepost/internal/testkit/servertest"
@@ -89,7 +88,7 @@ func TestDependencyDatabases(t *testing.T) {
 		if len(left) == 0 {
 			t.Fatal("the killed sweep has left no copy")
 		}
-		wantError(t, sweep(t, database, "exit 3"), "that a killed sweep has left")
+		wantError(t, sweep(t, database, "exit 3"), "killed sweep") // only this notice says that it drops the copies
 		wantNoCopies(t, pg)
 	})
 	if got := servertest.MustQuery(t, database, "SELECT count(*) FROM accounts"); got[0] != "4" {
@@ -117,11 +116,11 @@ func TestDependencyTables(t *testing.T) {
 		return sweepCommand(t, nil, append(dependencyFlags(t, pg, "sql-latest"), flags...), service(t, "sql-latest", "overwrites"))
 	}
 	r := sweep()
-	wantFinding(t, r, cell.Duplicated, "o-12", `--ignore 'audit.Log "1"'`)
-	wantFinding(t, r, cell.WrongValue, `latest.Re vision of "ana" is 39, and 27 without faults`, `--expect 'audit.Log "1"=at-least-once'`)
+	wantFinding(t, r, problem{outcome: cell.Duplicated, data: data{"o-12", `--ignore 'audit.Log "1"'`}})
+	wantFinding(t, r, problem{outcome: cell.WrongValue, sink: "latest", data: data{"latest.Re vision", "ana", "39", "27", `--expect 'audit.Log "1"=at-least-once'`}})
 	// The column entry has a serial id, and differs without a flag. With two databases, a table has the name of its own.
 	r = sweep("--dependency", "OTHER_URL="+newBilling(t, pg), "--ignore", `DATABASE_URL.audit.Log "1"`, "--ignore", "DATABASE_URL.latest.Re vision")
-	if !r.Passed() || len(r.Cells) != 1 || !slices.ContainsFunc(r.NotTried, func(u trial.Untried) bool { return u.What == "faults at OTHER_URL" }) {
+	if !r.Passed() || len(r.Cells) != 1 || !hasUntried(r, "OTHER_URL") {
 		t.Errorf("%d of %d cells break; not tried: %v", r.Broken, len(r.Cells), r.NotTried)
 	}
 }
@@ -145,7 +144,7 @@ func TestDependencyThatIsSlow(t *testing.T) {
 
 // TestDependencyGrowth sweeps with ten times the rows in the tables. Memory may grow twelvefold. The times are only logged.
 func TestDependencyGrowth(t *testing.T) {
-	tier.Need(t, tier.Full)
+	tier.Need(t, tier.Weekly)
 	pg := servertest.StartPostgres(t)
 	var memory []int64
 	for _, rows := range []int{3_000, 30_000, 300_000} {
@@ -156,7 +155,7 @@ func TestDependencyGrowth(t *testing.T) {
 			INSERT INTO ledger (order_id, cents) SELECT 'old-' || n, n FROM generate_series(1, %[1]d) n`, rows/3))
 		flags := []string{"--input", "orders=" + ordersFile(t), "--dependency", "DATABASE_URL=" + database, "--only", "DATABASE_URL/after/cut/*", "--parallel", "2"}
 		r, p := sweepProcess(t, nil, flags, service(t, "sql-balance", "retries-commit"))
-		wantFinding(t, r, cell.WrongValue, `accounts.balance of "cem" is 100028, and 100026 without faults`)
+		wantFinding(t, r, balanceOfCem(tooHigh, "100028"))
 		state := p.Cmd.ProcessState
 		memory = append(memory, state.SysUsage().(*syscall.Rusage).Maxrss)
 		t.Logf("%d rows: %.1f s, %.1f s of CPU, maximum RSS %d", rows, r.Seconds, (state.UserTime() + state.SystemTime()).Seconds(), memory[len(memory)-1])
@@ -187,7 +186,7 @@ func TestDependencyLargeTable(t *testing.T) {
 	pg := servertest.StartPostgres(t)
 	database, rows := newBilling(t, pg), 5_000
 	flags := []string{"--input", "orders=" + ordersFile(t), "--dependency", "DATABASE_URL=" + database}
-	if tier.Runs(tier.Full) {
+	if tier.Runs(tier.Weekly) {
 		rows = 950_000
 	} else {
 		t.Parallel()
@@ -207,7 +206,7 @@ func TestDependencyLargeTable(t *testing.T) {
 	if err := json.Unmarshal([]byte(p.Stdout.String()), &r); err != nil || p.Wait(t) != 1 {
 		t.Fatalf("exit code %d, want 1: %v", p.Wait(t), err)
 	}
-	wantFinding(t, r, cell.WrongValue, `accounts.balance of "cem" is 100028, and 100026 without faults`)
+	wantFinding(t, r, balanceOfCem(tooHigh, "100028"))
 	t.Logf("%d rows: %d cells in %.0f s, maximum RSS %d", rows, len(r.Cells), r.Seconds, kilobytes)
 	if runtime.GOOS == "linux" && (kilobytes == 0 || kilobytes > 300_000_000/1024) {
 		t.Errorf("the sweep has used %d KiB, want at most 300 MB", kilobytes)

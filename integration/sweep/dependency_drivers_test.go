@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/story"
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
 	"github.com/fencepostmq/fencepost/internal/testkit/servertest"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
@@ -21,36 +22,36 @@ import (
 
 // TestDrivers sweeps a wrong and a right service on each driver of PostgreSQL, with a SCRAM password.
 func TestDrivers(t *testing.T) {
-	tier.Need(t, tier.Full)
-	psycopg := pythonDriver(t, "on_psycopg.py", "INSERT INTO inbox: SQLSTATE 23505", "BEGIN", "INSERT", "UPDATE", "COMMIT")
+	tier.Need(t, tier.Weekly)
+	psycopg := pythonDriver(t, "on_psycopg.py", data{"INSERT INTO inbox", "23505"}, "BEGIN", "INSERT", "UPDATE", "COMMIT")
 	spring, pg := springDriver(t, "postgresql", "BEGIN", "select", "select", "insert", "update", "COMMIT"), servertest.StartPostgres(t)
 	t.Run("wrong/spring's default error handler", func(t *testing.T) {
 		r := spring.with("--patient=false").sweep(t, spring.dependency(newBilling(t, pg)), "--only", "SPRING_DATASOURCE_URL/before/outage")
-		wantFinding(t, r, cell.Lost, "o-02", "recipes#springs-error-handler")
+		wantFinding(t, r, problem{outcome: cell.Lost, name: "o-02", data: data{"recipes#springs-error-handler"}})
 	})
 	testDrivers(t, pg, map[string]driver{
 		"psycopg":          psycopg,
 		"psycopg-pipeline": psycopg.with("--pipeline"),
-		"node-postgres":    nodeDriver(t, "node-postgres.js", "INSERT INTO inbox (0 rows)", "BEGIN", "INSERT", "UPDATE", "COMMIT"),
+		"node-postgres":    nodeDriver(t, "node-postgres.js", data{"INSERT INTO inbox", "0"}, "BEGIN", "INSERT", "UPDATE", "COMMIT"),
 		"spring":           spring,
 	})
 }
 
 // TestDriversMySQL sweeps a wrong and a right service on each driver of MySQL, with the driver's default settings.
 func TestDriversMySQL(t *testing.T) {
-	tier.Need(t, tier.Full)
+	tier.Need(t, tier.Weekly)
 	server := servertest.StartMySQL(t)
 	testDrivers(t, server, map[string]driver{
-		"pymysql":      pythonDriver(t, "on_pymysql.py", "INSERT INTO inbox: error 1062 (SQLSTATE 23000)", "INSERT", "UPDATE", "COMMIT"),
+		"pymysql":      pythonDriver(t, "on_pymysql.py", data{"INSERT INTO inbox", "1062", "23000"}, "INSERT", "UPDATE", "COMMIT"),
 		"mysql2":       mysql2(t),
-		"node-mariadb": nodeDriver(t, "mariadb.js", "INSERT IGNORE INTO inbox (0 rows)", "START", "INSERT", "UPDATE", "COMMIT"),
+		"node-mariadb": nodeDriver(t, "mariadb.js", data{"INSERT IGNORE INTO inbox", "0"}, "START", "INSERT", "UPDATE", "COMMIT"),
 		"connector-j":  connectorJ(t, server),
 	})
 }
 
 // TestDriversMySQLSettings runs one cell of the wrong services with settings that change the protocol, or that read the catalog.
 func TestDriversMySQLSettings(t *testing.T) {
-	tier.Need(t, tier.Full)
+	tier.Need(t, tier.Weekly)
 	server := servertest.StartMySQL(t)
 	const (
 		validate = "--spring.jpa.hibernate.ddl-auto=validate"
@@ -85,14 +86,14 @@ func TestDriversMySQLSettings(t *testing.T) {
 
 // TestDriversMySQLRealName restarts programs whose migration knows the database by its real name, and creates the inbox unless the catalog has it.
 func TestDriversMySQLRealName(t *testing.T) {
-	tier.Need(t, tier.Full)
+	tier.Need(t, tier.Weekly)
 	server := servertest.StartMySQL(t)
 	liquibase := mysql2(t)
 	liquibase.command = []string{"--", "sh", "-c", `cd .. && java -XX:TieredStopAtLevel=1 -cp "$0" liquibase.integration.commandline.LiquibaseCommandLine update \
 		--url "jdbc:mysql://{DATABASE_URL.host}:{DATABASE_URL.port}/{DATABASE_URL.database}" --default-schema-name "$REAL_NAME" \
 		--changelog-file drivers/liquibase/changelog.sql && exec node drivers/node/mysql2.js`, driverCache(t) + "/liquibase/jars/*"}
 	liquibase.env = append(liquibase.env, "LIQUIBASE_COMMAND_USERNAME="+servertest.User, "LIQUIBASE_COMMAND_PASSWORD="+servertest.Password)
-	for name, d := range map[string]driver{"liquibase": liquibase, "typeorm": nodeDriver(t, "typeorm.js", "")} {
+	for name, d := range map[string]driver{"liquibase": liquibase, "typeorm": nodeDriver(t, "typeorm.js", nil)} {
 		t.Run(name, func(t *testing.T) {
 			database := newBilling(t, server)
 			original := path.Base(database)
@@ -122,7 +123,7 @@ type driver struct {
 	jdbc         string   // the name of the driver in a JDBC URL, or ""
 	wrong        string   // the argument that makes it commit the mark first
 	calls        []string // the first word of each statement for an order, without that argument
-	seesMark     string   // a part of the story's line in which it finds the mark
+	seesMark     data     // of the story's line in which it finds the mark: the statement, and its error or its number of rows
 }
 
 func driverCache(t *testing.T) string {
@@ -133,12 +134,12 @@ func driverCache(t *testing.T) string {
 	return cache
 }
 
-func pythonDriver(t *testing.T, file, seesMark string, calls ...string) driver {
+func pythonDriver(t *testing.T, file string, seesMark data, calls ...string) driver {
 	command := []string{"--", driverCache(t) + "/python/bin/python", "-B", "../drivers/python/" + file}
 	return driver{command: command, wrong: "--wrong", calls: calls, seesMark: seesMark}
 }
 
-func nodeDriver(t *testing.T, file, seesMark string, calls ...string) driver {
+func nodeDriver(t *testing.T, file string, seesMark data, calls ...string) driver {
 	env := []string{"NODE_PATH=" + driverCache(t) + "/node/node_modules"}
 	return driver{env: env, command: []string{"--", "node", "../drivers/node/" + file}, wrong: "--wrong", calls: calls, seesMark: seesMark}
 }
@@ -149,11 +150,11 @@ func springDriver(t *testing.T, jdbc string, calls ...string) driver {
 		"--", "java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Djava.io.tmpdir={dir}", "-cp", built + "/jars/*:" + built + "/classes",
 		"billing.Accounts", "--spring.kafka.bootstrap-servers={brokers}", "--spring.kafka.consumer.auto-offset-reset=earliest",
 	}
-	return driver{command: command, jdbc: jdbc, wrong: "--wrong=true", calls: calls, seesMark: "from inbox s1_0 where... (1 row)"}
+	return driver{command: command, jdbc: jdbc, wrong: "--wrong=true", calls: calls, seesMark: data{"from inbox", "1"}}
 }
 
 func mysql2(t *testing.T) driver {
-	return nodeDriver(t, "mysql2.js", "INSERT IGNORE INTO inbox (0 rows)", "START", "INSERT", "UPDATE", "COMMIT")
+	return nodeDriver(t, "mysql2.js", data{"INSERT IGNORE INTO inbox", "0"}, "START", "INSERT", "UPDATE", "COMMIT")
 }
 
 // hibernateCalls are those on MySQL, where the JDBC drivers turn autocommit off and send no BEGIN.
@@ -192,8 +193,10 @@ func (d driver) testWrong(t *testing.T, dependency string) {
 	}
 	name, _, _ := strings.Cut(dependency, "=")
 	r := d.with(d.wrong).sweep(t, dependency, "--only", fmt.Sprintf("%s/after/cut/%d", name, commit))
-	wantFinding(t, r, cell.WrongValue, `accounts.balance of "cem" is 100024, and 100026 without faults`, "COMMIT")
-	wantStory(t, r, "inbox (1 row)", "handled, but the response is lost", d.seesMark)
+	wantFinding(t, r, balanceOfCem(tooLow, "100024", "COMMIT"))
+	storesMark := func(l story.Line) bool { return data{"inbox", "1"}.in(l.Text) }
+	isCut := func(l story.Line) bool { return l.Fault }
+	wantStory(t, r, storesMark, isCut, func(l story.Line) bool { return d.seesMark.in(l.Text) })
 }
 
 // testRight also checks that the statements with which a driver or a pool sets up a connection get no cells.
@@ -219,8 +222,8 @@ func verbsOfCells(r result.Result, phase, fault string) (verbs []string) {
 	return verbs
 }
 
-// wantStory fails unless the run with the fault has, in this order, lines with these parts in a finding's story.
-func wantStory(t *testing.T, r result.Result, parts ...string) {
+// wantStory fails unless the run with the fault has, in this order, such lines in a finding's story.
+func wantStory(t *testing.T, r result.Result, wanted ...func(story.Line) bool) {
 	t.Helper()
 	var lines []string
 	for _, f := range r.Findings {
@@ -229,12 +232,12 @@ func wantStory(t *testing.T, r result.Result, parts ...string) {
 		}
 		for _, row := range f.Story.Rows {
 			lines = append(lines, row.Faulty.Text)
-			if len(parts) > 0 && strings.Contains(row.Faulty.Text, parts[0]) {
-				parts = parts[1:]
+			if len(wanted) > 0 && wanted[0](row.Faulty) {
+				wanted = wanted[1:]
 			}
 		}
 	}
-	if len(parts) > 0 {
-		t.Errorf("the story has no line with %q:\n%s", parts[0], strings.Join(lines, "\n"))
+	if len(wanted) > 0 {
+		t.Errorf("the story lacks the last %d of the wanted lines:\n%s", len(wanted), strings.Join(lines, "\n"))
 	}
 }

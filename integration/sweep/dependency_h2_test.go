@@ -11,7 +11,6 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/cell"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
 	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
 	"github.com/fencepostmq/fencepost/internal/testkit/servertest"
@@ -20,7 +19,7 @@ import (
 
 // TestDriversH2 sweeps an application with H2 in memory as it is, and with the recipe of docs/databases.md. It needs drivers/install.
 func TestDriversH2(t *testing.T) {
-	tier.Need(t, tier.Full)
+	tier.Need(t, tier.Weekly)
 	pg := servertest.StartPostgres(t)
 	temp := t.TempDir() // the usual one contains the recipe's project, so a sweep keeps it closed
 	java := []string{"TMPDIR=" + temp, "JAVA_TOOL_OPTIONS=-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Djava.io.tmpdir=" + temp}
@@ -36,7 +35,7 @@ func TestDriversH2(t *testing.T) {
 	})
 	t.Run("the wrong one breaks with the recipe", func(t *testing.T) {
 		r := sweepH2Recipe(t, pg, wrong, "--only", "SPRING_DATASOURCE_URL/after/kill/POST-orders.1")
-		wantFinding(t, r, cell.WrongValue, `got 202, but balance in table "accounts" is 100000, and 100300 without faults`, "COMMIT")
+		wantFinding(t, r, problem{outcome: cell.WrongValue, sink: "accounts", direction: tooLow, data: data{"202", "balance", "100000", "100300", "COMMIT"}})
 	})
 	t.Run("the right one passes with the recipe", func(t *testing.T) {
 		r := sweepH2Recipe(t, pg, java)
@@ -80,7 +79,7 @@ func sweepH2Recipe(t *testing.T, pg *servertest.Postgres, env []string, flags ..
 }
 
 func pointsToH2(r result.Result) bool {
-	return slices.ContainsFunc(r.NotTried, func(u trial.Untried) bool { return strings.Contains(u.Why, "fencepost docs databases#h2") })
+	return hasUntried(r, "fencepost docs databases#h2")
 }
 
 // onlyFile returns the absolute path of the one file that matches a pattern.

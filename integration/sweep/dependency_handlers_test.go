@@ -44,7 +44,7 @@ func TestDependencyHandlers(t *testing.T) {
 func testDependencyHandlers(t *testing.T, server sqlServer) {
 	sweep := func(t *testing.T, bug string, quickCells ...string) result.Result {
 		flags := []string{"--input", "orders=" + eventsFile(t), "--dependency", "DATABASE_URL=" + newBilling(t, server)}
-		if !tier.Runs(tier.Full) {
+		if !tier.Runs(tier.Weekly) {
 			t.Parallel()
 			for _, pattern := range quickCells {
 				flags = append(flags, "--only", pattern)
@@ -61,7 +61,8 @@ func testDependencyHandlers(t *testing.T, server sqlServer) {
 			}
 		}
 		isLost, isDoubled := strings.HasPrefix(got[cell.Lost], "[orders type=amended] "), strings.HasPrefix(got[cell.Duplicated], "[orders type=refunded] ")
-		if len(r.Findings) != 2 || !isLost || !isDoubled || !strings.Contains(got[cell.Lost], "line 4") || !strings.Contains(got[cell.Duplicated], "line 6") {
+		namesLines := data{"4"}.in(got[cell.Lost]) && data{"6"}.in(got[cell.Duplicated])
+		if len(r.Findings) != 2 || !isLost || !isDoubled || !namesLines {
 			t.Errorf("want a finding with a story for each wrong handler, got %q in %d findings", got, len(r.Findings))
 		}
 	})
@@ -94,6 +95,7 @@ func TestMySQLWithoutTransactions(t *testing.T) {
 // TestDependencyLateLoader has writes that no record causes alone, one of which names no record.
 func TestDependencyLateLoader(t *testing.T) {
 	tier.Need(t, tier.Full)
+	t.Parallel()
 	server := postgres.Get(t)
 	flags := []string{"--service", "--input", "orders=" + ordersFile(t), "--dependency", "DATABASE_URL=" + newBilling(t, server), "--only", "DATABASE_URL/after/kill"}
 	flags = append(flags, "--topic", "orders:1") // the loader stores one offset
@@ -106,7 +108,7 @@ func TestDependencyLateLoader(t *testing.T) {
 		t.Errorf("the kills have %v", hit)
 	}
 	// No record updates the accounts alone, so no snapshot can show a loss there that a later record repairs.
-	if len(r.Untested) != 1 || !strings.Contains(r.Untested[0], `may hide a loss in table "accounts"`) {
+	if len(r.Untested) != 1 || !(data{"accounts"}).in(r.Untested[0]) {
 		t.Errorf("%q is untested", r.Untested)
 	}
 }
@@ -123,7 +125,7 @@ func TestApplicationWithBranch(t *testing.T) {
 	args := withOperations.args(t, server, "express-always-succeeds")
 	args[1] = commandtest.WriteFile(t, "express.http", requests.String())
 	r := sweepCommand(t, nil, []string{"--only", "DATABASE_URL/before/cut"}, args)
-	wantFinding(t, r, cell.Lost, "POST /rpc (line 10) got 200")
+	wantFinding(t, r, problem{outcome: cell.Lost, name: "POST /rpc (line 10)", data: data{"200"}})
 	if !slices.Equal(r.Findings[0].Kinds, []string{"POST /rpc params.shipping=express"}) {
 		t.Errorf("the finding is for %q", r.Findings[0].Kinds)
 	}

@@ -35,19 +35,19 @@ func TestMySQLOriginal(t *testing.T) {
 		wantStop(t, database, sweep, oneCell(t, database), reporting(database), service(t, "sql-pools", ""))
 	})
 	t.Run("a pool that reads past the proxy", func(t *testing.T) {
-		tier.Need(t, tier.Full)
+		tier.Need(t, tier.Weekly)
 		needsLinux(t)
 		database := newBilling(t, my)
-		wantBypassNote(t, sweepCommand(t, nil, oneCell(t, database, reporting(database)...), service(t, "sql-pools", "reads")), "the program connects to your database")
+		wantBypassNote(t, sweepCommand(t, nil, oneCell(t, database, reporting(database)...), service(t, "sql-pools", "reads")), connects)
 		wantRows(t, database, "0")
 	})
 	t.Run("a write in a session that is too short to be seen", func(t *testing.T) {
-		tier.Need(t, tier.Full)
+		tier.Need(t, tier.Weekly)
 		database := newBilling(t, my)
 		write := `mariadb --no-defaults -S "$SOCKET" -u admin -p"$PASSWORD" -e "INSERT INTO $DATABASE.inbox (order_id) VALUES ('{run}')"`
 		env := []string{"SOCKET=" + my.Socket, "PASSWORD=" + servertest.Password, "DATABASE=" + path.Base(database)}
 		r := sweepCommand(t, env, oneCell(t, database, unconfined, "--setup", write), service(t, "sql-inbox", ""))
-		wantBypassNote(t, r, `has been changed, first in table "inbox", and the sweep cannot tell by whom`)
+		wantBypassNote(t, r, "inbox")
 	})
 	t.Run("a login that only the program has", func(t *testing.T) {
 		database := newBilling(t, my)
@@ -66,7 +66,7 @@ func TestMySQLOriginal(t *testing.T) {
 	t.Run("Ctrl-C", func(t *testing.T) {
 		database := newBilling(t, my)
 		p := commandtest.Start(t, nil, "", commandtest.Path(t), slices.Concat(sweep, oneCell(t, database)[:4], service(t, "sql-inbox", ""))...)
-		p.Find(t, &p.Stderr, `running \d+ cells`)
+		p.Find(t, &p.Stderr, anyCell)
 		if len(my.Copies(t)) == 0 {
 			t.Error("the sweep has no copy")
 		}

@@ -55,7 +55,7 @@ func TestDependencyOutsideClone(t *testing.T) {
 			t.Fatal(err)
 		}
 		namesRole := func(n note.Note) bool {
-			return n.Name == "outside-clone" && n.Forbidden && strings.Contains(n.Text, "sweep, role reporting was created. That stays")
+			return n.Name == "outside-clone" && n.Forbidden && data{"reporting"}.in(n.Text)
 		}
 		if code := p.Wait(t); code != 1 || !slices.ContainsFunc(r.Notes, namesRole) {
 			t.Errorf("exit code %d with the notes %v", code, r.Notes)
@@ -73,7 +73,7 @@ func TestDependencyTooManyRuns(t *testing.T) {
 	flags := oneCell(t, newBilling(t, pg), "--parallel", "2", "--repeat", "2")
 	servertest.MustQuery(t, pg.URL(servertest.Admin, "postgres"), "ALTER ROLE "+servertest.User+" CONNECTION LIMIT 12")
 	_, p := sweepProcess(t, nil, flags, service(t, "sql-inbox", ""))
-	if want := "DATABASE_URL: the server may have too few connections for 2 runs at a time"; !strings.Contains(p.Stderr.String(), want) {
-		t.Errorf("the sweep does not say %q", want)
+	if want := (data{"DATABASE_URL", "--parallel", "max_connections"}); !want.in(p.Stderr.String()) {
+		t.Errorf("the sweep does not warn with %q", want)
 	}
 }

@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/judge/cause"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
 	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
 	"github.com/fencepostmq/fencepost/internal/testkit/servertest"
@@ -58,7 +60,7 @@ func readReport(t *testing.T, report string, code int) (r result.Result) {
 		t.Fatalf("exit code %d: %v", code, err)
 	}
 	want := 0
-	if r.Broken > 0 {
+	if r.Broken > 0 || slices.ContainsFunc(r.Notes, func(n note.Note) bool { return n.Forbidden }) {
 		want = 1
 	} else if r.Question != nil {
 		want = 3
@@ -70,32 +72,9 @@ func readReport(t *testing.T, report string, code int) (r result.Result) {
 	return r
 }
 
-// wantState fails unless a sweep has a result.
-func wantState(t *testing.T, r result.Result, want result.State) {
-	t.Helper()
-	if r.State() != want {
-		t.Errorf("the sweep is %s, want %s; %d cells break, and the notes are %v", r.State(), want, r.Broken, r.Notes)
-	}
-}
-
-// wantFinding fails unless a finding has an outcome and, in its text, the words.
-func wantFinding(t *testing.T, r result.Result, outcome cell.Outcome, words ...string) {
-	t.Helper()
-	var found []string
-	for _, f := range r.Findings {
-		problems := []result.Problem{f.Problem}
-		for _, c := range r.Cells { // one mistake may do another harm to another output
-			problems = append(problems, slices.DeleteFunc(slices.Clone(c.Problems), func(p result.Problem) bool { return p.Number != f.Number || p.Outcome == f.Outcome })...)
-		}
-		for _, p := range problems {
-			text := strings.Join(append(f.Moments, p.Text, p.Because, f.Advice), "\n")
-			if p.Breaks && p.Outcome == outcome && !slices.ContainsFunc(words, func(w string) bool { return !strings.Contains(text, w) }) {
-				return
-			}
-			found = append(found, string(p.Outcome)+": "+text)
-		}
-	}
-	t.Errorf("want %s with %q, got:\n%s", outcome, words, strings.Join(found, "\n\n"))
+// balanceOfCem is the problem of an account that has 100026 without faults. more begins with the wrong balance.
+func balanceOfCem(direction string, more ...string) problem {
+	return problem{outcome: cell.WrongValue, sink: "accounts", name: "cem", direction: direction, data: append(data{"accounts.balance", "100026"}, more...)}
 }
 
 var badRecords = []string{"tombstone", "garbage", "empty-object", "unstorable"}
@@ -120,7 +99,7 @@ func wantPass(t *testing.T, r result.Result, others map[cell.Outcome][]string) {
 	t.Logf("%d cells, %d at a call, %.0f s", len(r.Cells), calls, r.Seconds)
 }
 
-// TestDependencyPairs runs each bug in the cell that is there to find it, and the right programs.
+// TestDependencyPairs runs each bug in the cell that is there to find it, and the right programs. The weekly tier has their whole sweeps.
 func TestDependencyPairs(t *testing.T) {
 	t.Parallel()
 	testDependencyPairs(t, postgres.Get(t))
@@ -134,38 +113,36 @@ func testDependencyPairs(t *testing.T, server sqlServer) {
 	}
 	for _, c := range []struct {
 		design, bug, cell string
-		outcome           cell.Outcome
-		words             []string
+		want              problem
 		quick             bool
 	}{
-		{"sql-cache", "marks-first", "REDIS_URL/after/cut/1", cell.Lost, []string{"o-02", "SETNX seen", "takes the record for done"}, quick},
-		{"sql-inbox", "two-transactions", "DATABASE_URL/after/cut/2", cell.Duplicated, []string{"o-02", "ledger", "INSERT INTO ledger"}, !quick},
-		{"sql-inbox", "checks-first", "DATABASE_URL/before/pause/2", cell.Duplicated, []string{"o-02", "ledger"}, !quick},
-		{"sql-inbox", "swallows-errors", "DATABASE_URL/before/cut/2", cell.Lost, []string{"o-02"}, !quick},
-		{"sql-balance", "retries-commit", "DATABASE_URL/after/cut/5", cell.WrongValue,
-			[]string{`accounts.balance of "cem" is 100028, and 100026 without faults`, "o-02", commit, "UPDATE accounts SET balance"}, quick},
-		{"sql-balance", "no-inbox", "DATABASE_URL/after/kill/1", cell.WrongValue, []string{"accounts.balance", "o-02"}, !quick},
-		{"sql-balance", "charges-a-fee", "DATABASE_URL/after/cut/4", cell.WrongValue, []string{`"o-02" (line 2) was booked twice`, "make the effect idempotent"}, !quick},
-		{"sql-transfer", "two-statements", "DATABASE_URL/before/cut/6", cell.WrongValue, []string{`accounts.balance of "shop" is 76, and 78`}, !quick},
-		{"sql-latest", "overwrites", "DATABASE_URL/before/pause/1", cell.WrongValue, []string{`latest.cents of "cem" is 2, and 11 without faults`, "a paused instance wrote"}, !quick},
-		{"sql-outbox", "no-outbox", "DATABASE_URL/after/cut/5", cell.Lost, []string{"o-02", "invoices"}, !quick},
-		{"payments", "no-key", "PAYMENTS_URL/after/cut/1", cell.Duplicated, []string{"o-02", "POST /charges"}, !quick},
-		{"payments", "new-key", "PAYMENTS_URL/after/cut/1", cell.Duplicated, []string{"o-02", "POST /charges"}, quick},
-		{"payments", "swallows-503", "PAYMENTS_URL/before/503/1", cell.Lost, []string{"o-02", "503"}, !quick},
+		{"sql-cache", "marks-first", "REDIS_URL/after/cut/1", problem{outcome: cell.Lost, mistake: cause.MarksBeforeWork, name: "o-02", data: data{"SETNX seen"}}, quick},
+		{"sql-inbox", "two-transactions", "DATABASE_URL/after/cut/2", problem{outcome: cell.Duplicated, sink: "ledger", name: "o-02", data: data{"INSERT INTO ledger"}}, !quick},
+		{"sql-inbox", "checks-first", "DATABASE_URL/before/pause/2", problem{outcome: cell.Duplicated, sink: "ledger", name: "o-02"}, !quick},
+		{"sql-inbox", "swallows-errors", "DATABASE_URL/before/cut/2", problem{outcome: cell.Lost, mistake: cause.CommitsPastFailure, name: "o-02"}, !quick},
+		{"sql-balance", "retries-commit", "DATABASE_URL/after/cut/5", balanceOfCem(tooHigh, "100028", "o-02", commit, "UPDATE accounts SET balance"), quick},
+		{"sql-balance", "no-inbox", "DATABASE_URL/after/kill/1", problem{outcome: cell.WrongValue, mistake: cause.RepeatsWork, data: data{"accounts.balance", "o-02"}}, !quick},
+		{"sql-balance", "charges-a-fee", "DATABASE_URL/after/cut/4", problem{outcome: cell.WrongValue, mistake: cause.RepeatsWork, direction: tooHigh, data: data{"o-02"}}, !quick},
+		{"sql-transfer", "two-statements", "DATABASE_URL/before/cut/6", problem{outcome: cell.WrongValue, name: "shop", direction: tooLow, data: data{"accounts.balance", "76", "78"}}, !quick},
+		{"sql-latest", "overwrites", "DATABASE_URL/before/pause/1", problem{outcome: cell.WrongValue, mistake: cause.Overwrites, data: data{"latest.cents", "cem", "2", "11"}}, !quick},
+		{"sql-outbox", "no-outbox", "DATABASE_URL/after/cut/5", problem{outcome: cell.Lost, sink: "invoices", name: "o-02"}, !quick},
+		{"payments", "no-key", "PAYMENTS_URL/after/cut/1", problem{outcome: cell.Duplicated, sink: "POST /charges", name: "o-02"}, !quick},
+		{"payments", "new-key", "PAYMENTS_URL/after/cut/1", problem{outcome: cell.Duplicated, sink: "POST /charges", name: "o-02"}, quick},
+		{"payments", "swallows-503", "PAYMENTS_URL/before/503/1", problem{outcome: cell.Lost, mistake: cause.CommitsPastFailure, name: "o-02", data: data{"503"}}, !quick},
 	} {
 		t.Run("wrong/"+c.design+"/"+c.bug, func(t *testing.T) {
 			if c.design == "payments" {
 				skipOnMySQL(t, server)
 			}
 			if !c.quick {
-				tier.Need(t, tier.Full)
+				tier.Need(t, longTier(server))
 			}
 			t.Parallel()
 			flags := append(dependencyFlags(t, server, c.design), "--only", c.cell)
-			if c.design == "sql-latest" { // its words name the record that the fault hits in a single partition
+			if c.design == "sql-latest" { // its values are those of the record that the fault hits in a single partition
 				flags = append(flags, "--topic", "orders:1")
 			}
-			wantFinding(t, sweepCommand(t, nil, flags, service(t, c.design, c.bug)), c.outcome, c.words...)
+			wantFinding(t, sweepCommand(t, nil, flags, service(t, c.design, c.bug)), c.want)
 		})
 	}
 	for _, c := range []struct{ design, quickCell string }{
@@ -177,10 +154,10 @@ func testDependencyPairs(t *testing.T, server sqlServer) {
 				skipOnMySQL(t, server)
 			}
 			if c.quickCell == "" {
-				tier.Need(t, tier.Full)
+				tier.Need(t, tier.Weekly)
 			}
 			flags := dependencyFlags(t, server, c.design)
-			if !tier.Runs(tier.Full) { // a whole sweep takes the machine for its own
+			if !tier.Runs(tier.Weekly) { // a whole sweep takes the machine for its own
 				t.Parallel()
 				flags = append(flags, "--only", c.quickCell)
 			}

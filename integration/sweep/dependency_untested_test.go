@@ -7,7 +7,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
+	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
 	"github.com/fencepostmq/fencepost/internal/testkit/servertest"
 )
 
@@ -20,10 +20,11 @@ func TestDependencyUntested(t *testing.T) {
 		CREATE SCHEMA closed; CREATE TABLE closed.audit (n int); GRANT ALL ON closed.audit TO PUBLIC`)
 	const twoPhases = `psql -q "$DATABASE_URL" -c BEGIN -c "PREPARE TRANSACTION 'a'" -c "COMMIT PREPARED 'a'" && exec "$0" "$@"`
 	r := sweepCommand(t, nil, oneCell(t, database, "--ignore", "ignored"), slices.Insert(service(t, "sql-inbox", ""), 1, "sh", "-c", twoPhases))
-	if want := `the URL's user may not read table "closed.audit" and table "bookings"`; !r.Passed() || !slices.Contains(r.Untested, want) {
-		t.Errorf("%d cells break, and untested is %q; want a pass with %q", r.Broken, r.Untested, want)
+	wantState(t, r, result.Passed)
+	if wantUntested(t, r, "closed.audit", "bookings"); (data{"ignored"}).inAny(r.Untested) {
+		t.Errorf("untested are %q, want none about the ignored table", r.Untested)
 	}
-	if !slices.ContainsFunc(r.NotTried, func(u trial.Untried) bool { return u.What == "the recovery of a two-phase commit at DATABASE_URL" }) {
+	if !hasUntried(r, "DATABASE_URL", "PREPARE") {
 		t.Errorf("not tried: %+v, want the two-phase commit", r.NotTried)
 	}
 }
@@ -32,7 +33,6 @@ func TestDependencyUntested(t *testing.T) {
 func TestDependencyOfJob(t *testing.T) {
 	t.Parallel()
 	r := sweepService(t, []string{"ORDERS=12"}, "job", "", "--only", "*/after/disconnect/first", "--dependency", "PAYMENTS_URL=stub")
-	if want := "no fault hit PAYMENTS_URL (the program ends by itself; use --service)"; !r.Passed() || !slices.Contains(r.Untested, want) {
-		t.Errorf("%d cells break, and untested is %q; want a pass with %q", r.Broken, r.Untested, want)
-	}
+	wantState(t, r, result.Passed)
+	wantUntested(t, r, "PAYMENTS_URL", "--service")
 }

@@ -20,7 +20,7 @@ func TestExcuses(t *testing.T) {
 	}{
 		{"retries-without-amount", "", cell.WrongValue, true, "--ignore invoices.value.cents"},
 		{"retries-without-amount", "--ignore=invoices.value.cents", cell.ExactlyOnce, false, ""},
-		{"logs-to-topic", "", cell.Lost, true, `the first write to topic "results" failed, too`},
+		{"logs-to-topic", "", cell.Lost, true, "results"},
 		{"gives-up", "", cell.Undecided, false, "--given-up results"},
 		{"gives-up", "--given-up=VOID", cell.GivenUp, false, ""},
 	} {

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/note"
 	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
@@ -61,8 +62,10 @@ func TestRepeatKeepsFiles(t *testing.T) {
 	dir := confinedFolder(t)
 	writeIn(t, dir, "inbox/1", "o-1\n")
 	writeIn(t, dir, "ship", strings.Replace(shipper(t), "idempotence=true", "idempotence=false", 1))
-	output, _ := inProject(t, dir, "sweep", "--only", "produce/after/disconnect", "--", "sh", "ship")
-	wantMatches(t, output, `repeat with: fencepost sweep `)
+	_, r := sweepInFolder(t, dir, "--only", "produce/after/disconnect", "--", "sh", "ship")
+	if len(r.Findings) == 0 || !strings.HasPrefix(r.Findings[0].Repeat, "fencepost sweep ") {
+		t.Errorf("want a finding that a sweep repeats, got %+v", r.Findings)
+	}
 }
 
 func TestCommandsShareTheCopy(t *testing.T) {
@@ -70,7 +73,7 @@ func TestCommandsShareTheCopy(t *testing.T) {
 	// The second start has to find the line of the first.
 	const script = `echo start >>log; [ "$FENCEPOST_CELL" = none ] || [ "$(grep -c start log)" = 1 ] || touch restarted; exec ./service relay {dir}`
 	r, _ := sweepScript(t, script, "--setup", "[ ! -e log ] && echo setup >log", "--effects", "grep setup log", "--teardown", `[ "$FENCEPOST_CELL" = none ] || rm restarted`)
-	if wantFinding(t, r, cell.Duplicated); len(r.Notes) > 0 {
+	if wantFinding(t, r, problem{outcome: cell.Duplicated}); len(r.Notes) > 0 {
 		t.Errorf("got the notes %v", r.Notes)
 	}
 }
@@ -82,10 +85,10 @@ func TestWriteAfterFaultInCostlyProject(t *testing.T) {
 	for i := range 501 {
 		writeIn(t, dir, fmt.Sprint("src/", i), "")
 	}
-	output, code := inProject(t, dir, "sweep", "--input", "orders=orders.jsonl", "--only", "offset_commit/before/kill/first", "--expect", "at-least-once",
+	code, r := sweepInFolder(t, dir, "--input", "orders=orders.jsonl", "--only", "offset_commit/before/kill/first", "--expect", "at-least-once",
 		"--", "sh", "-c", `[ "$FENCEPOST_CELL" = none ] || echo 1 >>spool || exit; exec ./service relay {dir}`)
-	if _, err := os.Stat(filepath.Join(dir, "spool")); err == nil || code != 0 || strings.Contains(output, "refused") {
-		t.Errorf("exit code %d, %v:\n%s", code, err, output)
+	if _, err := os.Stat(filepath.Join(dir, "spool")); err == nil || code != 0 || hasNote(r, note.Refused) {
+		t.Errorf("exit code %d, %v, with the notes %v", code, err, r.Notes)
 	}
 }
 
@@ -104,8 +107,8 @@ func TestRefusedWrites(t *testing.T) {
 		t.Parallel()
 		dir, file := outside(t)
 		r, _ := sweepScript(t, "echo new >"+file+"; touch "+dir+"/$FENCEPOST_RUN"+thenServe)
-		wantNote(t, r, "add --may-write "+dir)
-		if wantFinding(t, r, cell.Duplicated); len(r.Notes) != 1 || readFile(t, file) != "old" {
+		wantNote(t, r, note.Refused, "--may-write "+dir)
+		if wantFinding(t, r, problem{outcome: cell.Duplicated}); len(r.Notes) != 1 || readFile(t, file) != "old" {
 			t.Errorf("the file has %q, and the notes are %v", readFile(t, file), r.Notes)
 		}
 	})
@@ -114,11 +117,11 @@ func TestRefusedWrites(t *testing.T) {
 		dir, file := outside(t)
 		script := `[ "$FENCEPOST_CELL" = none ] || printf new >` + file + thenServe
 		r, code := sweepScript(t, script)
-		if code != 3 || r.Cells[0].Outcome != cell.Undecided || !strings.HasSuffix(r.Findings[0].Advice, "--may-write "+dir) {
+		if code != 3 || r.Cells[0].Outcome != cell.Undecided || !(data{"--may-write " + dir}).in(r.Findings[0].Advice) {
 			t.Errorf("exit code %d: %+v", code, r.Findings)
 		}
 		r, _ = sweepScript(t, script, "--may-write", dir)
-		if wantFinding(t, r, cell.Duplicated); readFile(t, file) != "new" {
+		if wantFinding(t, r, problem{outcome: cell.Duplicated}); readFile(t, file) != "new" {
 			t.Error("--may-write has not opened the file")
 		}
 	})
@@ -127,7 +130,7 @@ func TestRefusedWrites(t *testing.T) {
 		dir, _ := outside(t)
 		r, _ := sweepScript(t, `[ "$FENCEPOST_CELL" = none ] || mkdir `+dir+"/__pycache__"+thenServe)
 		_, err := os.Stat(filepath.Join(dir, "__pycache__"))
-		if wantFinding(t, r, cell.Duplicated); len(r.Notes) > 0 || err == nil {
+		if wantFinding(t, r, problem{outcome: cell.Duplicated}); len(r.Notes) > 0 || err == nil {
 			t.Errorf("got the notes %v, and %v", r.Notes, err)
 		}
 	})
@@ -169,14 +172,14 @@ func TestRefusedWriteIsNamedEarly(t *testing.T) {
 	file := filepath.Join(confinedFolder(t), "state")
 	output, _ := inProject(t, confinedFolder(t), "sweep", "--input", "orders=orders.jsonl", "--timeout", "12s", "--",
 		"sh", "-c", "until touch "+file+"; do sleep 1; done")
-	wantMatches(t, output, `fencepost: refused a write to \S+/state.*\nfencepost: the program has not connected`) // a note, and then the error
+	wantMatches(t, output, `/state.*--may-write.*\nfencepost: the program has not connected`) // a note, and then the error
 }
 
 func TestConfineDisturb(t *testing.T) {
 	t.Parallel()
 	address, call, calls := startStub(t)
 	r, _ := sweepScript(t, "exec ./service relay {dir}", "--only", "input/before/disturb", "--disturb", "bash -c \""+call+"; true\"")
-	if wantNote(t, r, refused+address); calls.Load() != 0 {
+	if wantNote(t, r, note.Refused, address); calls.Load() != 0 {
 		t.Errorf("the server got %d calls", calls.Load())
 	}
 }

@@ -17,10 +17,10 @@ import (
 func TestSweepWithoutInput(t *testing.T) {
 	t.Parallel()
 	p := commandtest.Start(t, nil, "", commandtest.Path(t), slices.Concat([]string{"sweep"}, service(t, "ledger", ""))...)
-	p.Find(t, &p.Stderr, `waits for records of topic "orders", and the sweep has no input; to feed it, add --input orders=FILE`)
-	p.Find(t, &p.Stderr, "still waiting")
+	const hint = "--input orders=FILE"
+	p.Find(t, &p.Stderr, hint+`.*\n.+\n`) // the next line says that the sweep still waits
 	p.Signal(t, syscall.SIGINT)
-	if n := strings.Count(p.Stderr.String(), "has no input"); n != 1 {
+	if n := strings.Count(p.Stderr.String(), hint); n != 1 {
 		t.Errorf("the hint is printed %d times", n)
 	}
 }

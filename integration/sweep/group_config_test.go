@@ -4,10 +4,9 @@ package sweep_test
 
 import (
 	"slices"
-	"strings"
 	"testing"
 
-	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
+	"github.com/fencepostmq/fencepost/internal/verdict"
 )
 
 // TestGroupConfigFlag has a share consumer whose input waits before its first start. Without the flag it never gets that input.
@@ -16,9 +15,9 @@ func TestGroupConfigFlag(t *testing.T) {
 	const earliest = "--group-config=share.auto.offset.reset=earliest"
 	t.Run("a single run", func(t *testing.T) {
 		t.Parallel()
-		code, p := commandtest.Run(t, slices.Concat(flagsOf(t, "queue"), []string{earliest}, service(t, "queue", ""))...)
-		if want := "consumed 12 records of orders: 0 read again, 0 rejected, lag 0"; code != 0 || !strings.Contains(p.Stderr.String(), want) {
-			t.Errorf("exit code %d, want 0 and %q", code, want)
+		code, r, _ := runOnce(t, slices.Concat(flagsOf(t, "queue"), []string{earliest}, service(t, "queue", ""))...)
+		if code != 0 || len(r.Groups) != 1 || r.Groups[0] != (verdict.Group{Name: r.Groups[0].Name, Topic: "orders", Consumed: 12, Share: true}) {
+			t.Errorf("exit code %d with %+v, want 0 and a group that has consumed each record once", code, r.Groups)
 		}
 	})
 	t.Run("a sweep", func(t *testing.T) {

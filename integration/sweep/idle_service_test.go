@@ -3,12 +3,12 @@
 package sweep_test
 
 import (
-	"slices"
 	"strings"
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
+	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
 	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
@@ -26,9 +26,8 @@ func TestDependencyExitsWhenIdle(t *testing.T) {
 			if len(r.Cells) != 1 || r.Cells[0].Outcome != want || r.Cells[0].Breaks {
 				t.Errorf("got %+v, want one cell that is %s and passes", r.Cells, want)
 			}
-			left := trial.Untried{What: "a slow write that a commit overtakes, some faults at DATABASE_URL, a write that fails in a full poll", Why: trial.NotAlone}
-			if !slices.Contains(r.NotTried, left) {
-				t.Errorf("not tried: %+v, want %+v", r.NotTried, left)
+			if !hasUntried(r, "DATABASE_URL", trial.NotAlone) {
+				t.Errorf("not tried: %+v, want the faults that need a record alone", r.NotTried)
 			}
 		})
 	}
@@ -41,9 +40,8 @@ func TestDependencyOverwritesAndExits(t *testing.T) {
 	t.Parallel()
 	flags := []string{"--service", "--input=orders=" + ordersFile(t), "--dependency=DATABASE_URL=" + newBilling(t, postgres.Get(t)), "--only=offset_commit/after/kill/first"}
 	r := sweepCommand(t, nil, flags, command)
-	if want := `a later record may hide a loss in table "latest" (` + trial.NotAlone + ")"; !r.Passed() || !slices.Contains(r.Untested, want) {
-		t.Errorf("%d cells break, and untested is %q; want a pass with %q", r.Broken, r.Untested, want)
-	}
+	wantState(t, r, result.Passed)
+	wantUntested(t, r, "latest", trial.NotAlone)
 }
 
 func TestServiceExitsBeforeFetch(t *testing.T) {

@@ -11,6 +11,9 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/compare/phrase"
+	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
 	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
 	"github.com/fencepostmq/fencepost/internal/testkit/servertest"
 )
@@ -21,6 +24,24 @@ func inProject(t *testing.T, dir string, args ...string) (output string, code in
 	p := commandtest.Start(t, nil, "", "env", slices.Concat([]string{"-i", "PATH=" + os.Getenv("PATH"), "sh", "-c", `cd "$0" && exec "$@"`, dir, commandtest.Path(t)}, args)...)
 	<-p.Ended
 	return p.Stdout.String() + p.Stderr.String(), p.Wait(t)
+}
+
+// sweepInFolder is inProject for a sweep and its report.
+func sweepInFolder(t *testing.T, dir string, args ...string) (code int, r result.Result) {
+	t.Helper()
+	report, read := jsonReport(t)
+	_, code = inProject(t, dir, append([]string{"sweep", report}, args...)...)
+	return code, read()
+}
+
+// wantLedger fails unless a sweep in a folder compares the ledger, and passes without a warning.
+func wantLedger(t *testing.T, dir string, flags ...string) {
+	t.Helper()
+	code, r := sweepInFolder(t, dir, flags...)
+	isLedger := func(s compare.Sink) bool { return phrase.UserName(s.Name) == "ledger" }
+	if code != 0 || !slices.ContainsFunc(r.Compared, isLedger) || warnsOfRealData(r) {
+		t.Errorf("exit code %d, with the outputs %v and the notes %v", code, r.Compared, r.Notes)
+	}
 }
 
 // inShell is inProject for a line of the shell, with some variables.
@@ -81,9 +102,7 @@ func TestDependencyInit(t *testing.T) {
 	if err := os.Rename(ordersFile(t), filepath.Join(dir, "orders.jsonl")); err != nil {
 		t.Fatal(err)
 	}
-	if output, code := inProject(t, dir, "sweep", "--only", "offset_commit/before/kill"); code != 0 || !strings.Contains(output, "ledger") || strings.Contains(output, "WARNING") {
-		t.Errorf("exit code %d:\n%s", code, output)
-	}
+	wantLedger(t, dir, "--only", "offset_commit/before/kill")
 	wantRows(t, database, "0")
 }
 
@@ -157,9 +176,7 @@ func TestDependencyInitCompose(t *testing.T) {
 	wantMatches(t, output, "run the same fencepost init again")
 	output, _ = inProject(t, dir, command...)
 	wantMatches(t, output, "Wrote .fencepost/env, and kept")
-	if output, code := inProject(t, dir, "sweep", "--list"); code != 0 || !strings.Contains(output, "ledger") || strings.Contains(output, "WARNING") {
-		t.Errorf("exit code %d:\n%s", code, output)
-	}
+	wantLedger(t, dir, "--list")
 	wantRows(t, database, "0")
 }
 

@@ -19,8 +19,8 @@ func TestLog(t *testing.T) {
 	if len(r.Findings) != 2 || r.Findings[0].Outcome != cell.Lost || r.Findings[0].Log == nil {
 		t.Fatalf("want a loss with a log, and a duplicate:\n%s", texts["r.txt"])
 	}
-	if n := strings.Count(texts["r.txt"], "its log:"); n != 1 {
-		t.Errorf("%d findings quote the log:\n%s", n, texts["r.txt"])
+	if log := r.Findings[1].Log; log != nil {
+		t.Errorf("the duplicate quotes the log: %+v", log)
 	}
 	quote := r.Findings[0].Log
 	if len(quote.Lines) != 2 || !strings.Contains(quote.Lines[1], "logging.go:") {
@@ -30,8 +30,8 @@ func TestLog(t *testing.T) {
 		t.Errorf("want the whole trace, got %+v", quote.Entries)
 	}
 	for name, want := range map[string]string{
-		"r.txt":  "its log: ERROR <b>skipping</b> o-02 with token ***",
-		"r.xml":  "its log: ERROR &lt;b&gt;skipping&lt;/b&gt; o-02 with token ***",
+		"r.txt":  "ERROR <b>skipping</b> o-02 with token ***",
+		"r.xml":  "ERROR &lt;b&gt;skipping&lt;/b&gt; o-02 with token ***",
 		"r.html": "ERROR &lt;b&gt;skipping&lt;/b&gt; o-02 with token ***\ngoroutine 1",
 	} {
 		if !strings.Contains(texts[name], want) {

@@ -8,22 +8,22 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/cell"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
+	"github.com/fencepostmq/fencepost/internal/verdict"
 )
 
 // TestLongOutage has the same four programs on two clients. The tests of the package virtual have those on franz-go.
 func TestLongOutage(t *testing.T) {
 	t.Parallel()
-	for client, needs := range map[string]tier.Tier{"confluent-kafka": tier.EndToEnd, "Java": tier.Full} {
+	for client, needs := range map[string]tier.Tier{"confluent-kafka": tier.EndToEnd, "Java": tier.Weekly} {
 		for mode, c := range map[string]struct {
 			before, after cell.Outcome
-			advice        string // of the only bug; "" if the sweep passes
+			advice        string // a part of that of the only bug; "" if the sweep passes
 		}{
 			"exits":   {cell.ProgramFailed, cell.ProgramFailed, ""},
 			"aborts":  {cell.ExactlyOnce, cell.ExactlyOnce, ""},
-			"resends": {cell.ExactlyOnce, "probably duplicated", "leave retries to the client, and return its error; or"},
+			"resends": {cell.ExactlyOnce, "probably duplicated", verdict.AdviceOnResend},
 			"logs":    {"missing", "unconfirmed", "--allow long-outage=missing"},
 		} {
 			t.Run(client+" "+mode, func(t *testing.T) {
@@ -35,7 +35,7 @@ func TestLongOutage(t *testing.T) {
 				for _, c := range r.Cells {
 					outcomes = append(outcomes, c.Outcome)
 				}
-				if want := []cell.Outcome{c.before, c.after}; !slices.Equal(outcomes, want) || hasUntried(r.NotTried, "gives up") {
+				if want := []cell.Outcome{c.before, c.after}; !slices.Equal(outcomes, want) || hasUntried(r, "--outage") || len(r.Untested) > 0 {
 					t.Errorf("got %q, want %q; not tried: %v", outcomes, want, r.NotTried)
 				}
 				if c.advice == "" && !r.Passed() || c.advice != "" && (r.Broken != 1 || !strings.Contains(r.Findings[0].Advice, c.advice)) {
@@ -52,12 +52,12 @@ func TestLongOutageIsOutlasted(t *testing.T) {
 	program := append([]string{"--"}, commandtest.Writer(t, "confluent-kafka that gives up", "resends")...)
 	r := sweepCommand(t, nil, []string{"--topic", "orders", "--only", "produce/after/long-outage", "--outage", "1ms", "--strict"}, program)
 	wantCells(t, r, 1, cell.ExactlyOnce)
-	if len(r.Untested) != 1 || !hasUntried(r.NotTried, "gives up") || !strings.Contains(r.TestWith, " --outage 6m ") {
+	if len(r.Untested) != 1 || !hasUntried(r, "--outage") || !strings.Contains(r.TestWith, " --outage 6m ") {
 		t.Fatalf("untested are %q, not tried %v, and the command is %q", r.Untested, r.NotTried, r.TestWith)
 	}
-	p := commandtest.Start(t, nil, "", "sh", "-c", `exec "$0"`+strings.TrimPrefix(r.TestWith, "fencepost"), commandtest.Path(t))
-	if code := p.Wait(t); code != 1 || !strings.Contains(p.Stdout.String(), "duplicated") {
-		t.Errorf("the command ends with %d:\n%s", code, p.Stdout.String())
+	code, r := pasteCommand(t, r.TestWith)
+	if code != 1 || r.Broken != 1 || r.Findings[0].Outcome != cell.ProbablyDuplicated {
+		t.Errorf("the command ends with %d, and finds %+v", code, r.Findings)
 	}
 }
 
@@ -71,7 +71,7 @@ func TestLongOutageAwaitsClient(t *testing.T) {
 			program := append([]string{"--", "sh", "-c", `"$@"; [ $FENCEPOST_CELL = none ] || ` + afterwards, "sh"}, writer...)
 			r, p := sweepProcess(t, nil, []string{"--only", "produce/before/long-outage", "--timeout", "15s"}, program)
 			wantCells(t, r, 1, want)
-			if len(r.Untested) > 0 || !strings.HasPrefix(r.Cells[0].Rule, "outage 6m0s ") || !strings.Contains(p.Stderr.String(), "waits until the client gives up, at most 6m") {
+			if len(r.Untested) > 0 || !strings.HasPrefix(r.Cells[0].Rule, "outage 6m0s ") || !(data{"6m", "--outage"}).in(p.Stderr.String()) {
 				t.Errorf("the rule is %q, and untested are %q:\n%s", r.Cells[0].Rule, r.Untested, p.Stderr.String())
 			}
 		})
@@ -85,8 +85,7 @@ func TestLongOutageOfUser(t *testing.T) {
 	program := append([]string{"--"}, commandtest.Writer(t, "confluent-kafka", "3", "each", "enable.idempotence=true")...)
 	r := sweepCommand(t, nil, []string{"--outage", "35s", "--only", "long-outage", "--timeout", "30s"}, program)
 	wantCells(t, r, 2, cell.ExactlyOnce)
-	namesSetting := func(u trial.Untried) bool { return strings.Contains(u.Why, "delivery.timeout.ms") }
-	if !slices.ContainsFunc(r.NotTried, namesSetting) || !strings.HasPrefix(r.Cells[0].Rule, "outage 35s ") {
+	if !hasUntried(r, "delivery.timeout.ms") || !strings.HasPrefix(r.Cells[0].Rule, "outage 35s ") {
 		t.Errorf("the rule is %q, and not tried are %v", r.Cells[0].Rule, r.NotTried)
 	}
 }

@@ -76,9 +76,9 @@ func TestKillThatHits(t *testing.T) {
 		program := service(t, "", "")[1]
 		// In the cell, the first process never connects, so the kill comes at a fetch of the other reader.
 		line := fmt.Sprintf(`if [ $FENCEPOST_CELL != none ] && mkdir {dir}/first; then sleep 100; fi; exec %s ledger {dir}`, program)
-		flags := []string{"--only", "fetch/after/kill", "--setup", program + " watcher {dir} &", "--", "sh", "-c", line}
-		if code, p := commandtest.Run(t, slices.Concat([]string{"sweep"}, flagsOf(t, "ledger"), flags)...); code != 0 || !strings.Contains(p.Stdout.String(), "0 of 1 cells break") {
-			t.Errorf("exit code %d", code)
+		flags := append(flagsOf(t, "ledger"), "--only", "fetch/after/kill", "--setup", program+" watcher {dir} &")
+		if r := sweepCommand(t, nil, flags, []string{"--", "sh", "-c", line}); !r.Passed() || len(r.Cells) != 1 {
+			t.Errorf("%d of %d cells break", r.Broken, len(r.Cells))
 		}
 	})
 	t.Run("the signal arrives late", func(t *testing.T) {

@@ -19,7 +19,7 @@ func TestORM(t *testing.T) {
 }
 
 func TestORMMySQL(t *testing.T) {
-	tier.Need(t, tier.Full)
+	tier.Need(t, tier.Weekly)
 	testORM(t, servertest.StartMySQL(t), "DATABASE_URL/before/cut/2", "DATABASE_URL/after/cut/4")
 }
 
@@ -39,17 +39,17 @@ func testORM(t *testing.T, server sqlServer, atCustomer, afterOrder string) {
 	})
 	t.Run("an order without its customer", func(t *testing.T) {
 		t.Parallel()
-		wantFinding(t, sweep(t, "guest", "--only", atCustomer), cell.WrongValue, "orders.customer_id", `line 2 (number "SO-1002") is empty, and "ann@example.com" without faults`)
+		wantFinding(t, sweep(t, "guest", "--only", atCustomer), problem{outcome: cell.WrongValue, data: data{"orders.customer_id", "SO-1002", "ann@example.com"}})
 	})
 	t.Run("an order without its lines", func(t *testing.T) {
 		t.Parallel()
-		wantFinding(t, sweep(t, "apart", "--only", afterOrder), cell.Lost, "SO-1002", "order_lines")
+		wantFinding(t, sweep(t, "apart", "--only", afterOrder), problem{outcome: cell.Lost, data: data{"SO-1002", "order_lines"}})
 	})
 }
 
 // TestORMApplication has an API in front of the same consumers.
 func TestORMApplication(t *testing.T) {
-	tier.Need(t, tier.Full)
+	tier.Need(t, tier.Weekly)
 	t.Parallel()
 	server := postgres.Get(t)
 	if err := fixture.DependOn("../orm"); err != nil {
@@ -63,9 +63,9 @@ func TestORMApplication(t *testing.T) {
 	}
 	t.Run("right", func(t *testing.T) { wantPass(t, sweep(t, "history", ofAnn), nil) })
 	t.Run("an order twice in a list", func(t *testing.T) {
-		wantFinding(t, sweep(t, "again", ofAnn), cell.WrongValue, `history in table "customers" lists "SO-1005" more often`)
+		wantFinding(t, sweep(t, "again", ofAnn), problem{outcome: cell.WrongValue, sink: "customers", data: data{"history", "SO-1005"}})
 	})
 	t.Run("an order with another customer", func(t *testing.T) {
-		wantFinding(t, sweep(t, "first", ofBo), cell.WrongValue, `customer_id in table "orders" is "ann@example.com", and "bo@example.com" without faults`)
+		wantFinding(t, sweep(t, "first", ofBo), problem{outcome: cell.WrongValue, sink: "orders", data: data{"customer_id", "ann@example.com", "bo@example.com"}})
 	})
 }

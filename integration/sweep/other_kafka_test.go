@@ -3,11 +3,11 @@
 package sweep_test
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
 
+	"github.com/fencepostmq/fencepost/internal/sweep/model/note"
 	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
 )
 
@@ -20,32 +20,34 @@ func TestOtherKafka(t *testing.T) {
 		name    string
 		args    []string
 		code    int
-		process string
+		process string // "" if it has no name
 	}{
-		{"a service", slices.Concat([]string{"--list"}, ledger, service(t, "mirror", "")), 0, "the program"},
-		{"only after a fault", slices.Concat([]string{"--only", "garbage"}, ledger, service(t, "mirror", "only-bad")), 0, "the program"},
+		{"a service", slices.Concat([]string{"--list"}, ledger, service(t, "mirror", "")), 0, ""},
+		{"only after a fault", slices.Concat([]string{"--only", "garbage"}, ledger, service(t, "mirror", "only-bad")), 0, ""},
 		{"an application", api, 1, "api"},
-		{"no other effect", slices.Concat([]string{"--input", "orders=" + ordersFile(t)}, service(t, "mirror", "")), 2, "the program"},
+		{"no other effect", slices.Concat([]string{"--input", "orders=" + ordersFile(t)}, service(t, "mirror", "")), 2, ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
 			_, other := commandtest.Serve(t)
-			code, p := commandtest.Run(t, slices.Concat([]string{"sweep", "--env", "OTHER_KAFKA=" + other, "--may-connect", other}, c.args)...)
+			code, r, texts := sweepWithReports(t, nil, append([]string{"--env", "OTHER_KAFKA=" + other, "--may-connect", other}, c.args...)...)
 			if code != c.code {
 				t.Errorf("exit code %d, want %d", code, c.code)
 			}
-			want, report := c.process+" connects to another Kafka at "+other+". The records there are not judged", p.Stdout.String()
+			want := data{other, "{brokers}"}
+			if c.process != "" {
+				want = append(want, c.process)
+			}
 			if c.code == 2 {
-				if !strings.Contains(p.Stderr.String(), want) {
+				if !want.in(r.Error) {
 					t.Errorf("the error does not have %q", want)
 				}
 				return
 			}
-			aboveResult := regexp.MustCompile(`  (WARNING|forbidden) +` + regexp.QuoteMeta(want) + `.* --forbid bypass\)\n\n(PASSED|FAILED|.* runs without faults)`)
-			if !aboveResult.MatchString(report) {
-				t.Errorf("the report does not have the note %q above its result", want)
+			if wantNote(t, r, note.Bypass, want...); !want.in(texts["standard output"]) {
+				t.Errorf("the short report does not have the note with %q", want)
 			}
-			if strings.Contains(report, other+", to which it connects") {
+			if hasUntried(r, other) {
 				t.Error("the report advises --dependency for a broker")
 			}
 		})

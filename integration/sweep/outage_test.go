@@ -3,12 +3,10 @@
 package sweep_test
 
 import (
-	"slices"
-	"strings"
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/cell"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
+	"github.com/fencepostmq/fencepost/internal/sweep/judge/cause"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
 
@@ -21,7 +19,7 @@ func testDependencyOutage(t *testing.T, server sqlServer) {
 	t.Run("it gives up", func(t *testing.T) {
 		t.Parallel()
 		r := sweepCommand(t, nil, append(dependencyFlags(t, server, "sql-patient"), "--only", "outage"), service(t, "sql-patient", "gives-up"))
-		wantCells(t, r, 1, cell.Lost, `"o-02"`, "after several attempts had failed", "with a backoff")
+		wantCellsWith(t, r, 1, problem{outcome: cell.Lost, mistake: cause.CommitsPastFailure, name: "o-02"})
 	})
 	for _, design := range []string{"sql-patient", "sql-inbox"} { // one waits, and the other exits
 		t.Run(design, func(t *testing.T) {
@@ -34,7 +32,7 @@ func testDependencyOutage(t *testing.T, server sqlServer) {
 		tier.Need(t, tier.Full)
 		t.Parallel()
 		flags := append(dependencyFlags(t, nil, "payments"), "--dependency", "DATABASE_URL="+newDatabase(t, server, "api.sql"), "--only", "PAYMENTS_URL/before/outage")
-		wantCells(t, sweepCommand(t, nil, flags, service(t, "charges-or-fails", "")), 1, cell.GivenUp, "FAILED")
+		wantCellsWith(t, sweepCommand(t, nil, flags, service(t, "charges-or-fails", "")), 1, problem{outcome: cell.GivenUp, data: data{"FAILED"}})
 	})
 	t.Run("a dead letter is not forbidden", func(t *testing.T) {
 		skipOnMySQL(t, server)
@@ -50,7 +48,7 @@ func testDependencyOutage(t *testing.T, server sqlServer) {
 func TestServiceWithUnknownCommit(t *testing.T) {
 	tier.Need(t, tier.Full)
 	t.Parallel()
-	pair{"txn", "repeats-transaction", "end_txn/after/error", flagsOf(t, "txn"), "a commit that fails may have worked", cell.ExactlyOnce}.check(t)
+	pair{"txn", "repeats-transaction", "end_txn/after/error", flagsOf(t, "txn"), problem{outcome: cell.Duplicated, mistake: cause.RepeatsWork}, cell.ExactlyOnce}.check(t)
 	t.Run("a lost response", func(t *testing.T) {
 		t.Parallel()
 		wantCells(t, sweepService(t, nil, "txn", "", "--only", "end_txn/after/disconnect"), 1, cell.ExactlyOnce)
@@ -64,12 +62,8 @@ func TestDependencyExpiringMarks(t *testing.T) {
 	server := postgres.Get(t)
 	for design, want := range map[string]bool{"sql-expiry": true, "sql-outbox": false} {
 		r := sweepCommand(t, nil, append(dependencyFlags(t, server, design), "--list"), service(t, design, ""))
-		if got := hasUntried(r.NotTried, "a downtime that is longer than rows stay in table"); got != want {
+		if got := hasUntried(r, "inbox") || hasUntried(r, "outbox"); got != want {
 			t.Errorf("%s: not tried: %v", design, r.NotTried)
 		}
 	}
-}
-
-func hasUntried(all []trial.Untried, what string) bool {
-	return slices.ContainsFunc(all, func(u trial.Untried) bool { return strings.Contains(u.What, what) })
 }

@@ -39,6 +39,6 @@ func TestOutboxRecipe(t *testing.T) {
 	})
 	t.Run("wrong", func(t *testing.T) {
 		tier.Need(t, tier.Full)
-		wantFinding(t, sweep(t, "marks-first", "--only", "produce/before/kill"), cell.Lost, "o-01", "relay: killed before a Produce")
+		wantFinding(t, sweep(t, "marks-first", "--only", "produce/before/kill"), problem{outcome: cell.Lost, name: "o-01", data: data{"relay"}})
 	})
 }

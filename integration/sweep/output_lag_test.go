@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/judge/cause"
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
 )
 
@@ -15,7 +16,7 @@ func TestOutputLag(t *testing.T) {
 	t.Run("it commits the highest acknowledged offset", func(t *testing.T) {
 		t.Parallel()
 		r := sweepService(t, nil, "async-sends", "commits-highest", flags...)
-		wantCells(t, r, 1, cell.Lost, "committed while a partition had no leader", "the first record whose output is not acknowledged")
+		wantCellsWith(t, r, 1, problem{outcome: cell.Lost, mistake: cause.CommitsEarly, data: data{"leader"}})
 		wantState(t, r, result.Failed)
 	})
 	t.Run("it commits in order", func(t *testing.T) {

@@ -3,11 +3,11 @@
 package sweep_test
 
 import (
-	"slices"
-	"strings"
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/faults"
+	"github.com/fencepostmq/fencepost/internal/sweep/judge/cause"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
@@ -32,15 +32,16 @@ func TestApplicationBugsOfTwoRequests(t *testing.T) {
 func testApplicationBugsOfTwoRequests(t *testing.T, server sqlServer) {
 	for _, c := range []struct {
 		design, bug, cell string
-		outcome           cell.Outcome
-		words             []string
+		want              problem // its data has the line and the status of the other request
 	}{
-		{"api-relays", "reads-by-id", "slow-commit", cell.Lost, []string{`(line 9) got 201, but it is not in topic "orders"`, "(line 15), got 201", "not read from its last id"}},
-		{"api-confirms", "sends-first", "slow-commit", cell.WrongValue, []string{`status in table "orders"`, "before its row is committed"}},
-		{"api-locks", "overwrites", "request/before/lost-update/POST-orders.1", cell.Unexpected, []string{`(line 4) got 201, but table "orders" has 1 row more`, "(line 16), got 201", "FOR UPDATE"}},
-		{"api-locks", "checks-then-takes", "request/before/lost-update/POST-orders.2", cell.WrongValue, []string{`units in table "stock" is -1, and 0`, "(line 22), got 201, and 409 without faults", "FOR UPDATE"}},
-		{"api-seats", "checks-then-books", "lost-update", cell.Duplicated, []string{`table "seats" has 1 row more`, "got 201, and 409 without faults"}},
-		{"api-salts", "overwrites", "request/before/lost-update/POST-orders.1", cell.WrongValue, []string{`units in table "stock"`, "FOR UPDATE"}},
+		{"api-relays", "reads-by-id", "slow-commit", problem{outcome: cell.Lost, mistake: cause.RelayPasses, sink: "orders", name: "POST /orders (line 9)", data: data{"201", "15"}}},
+		{"api-confirms", "sends-first", "slow-commit", problem{outcome: cell.WrongValue, mistake: cause.WritesApart, sink: "orders", data: data{"status"}}},
+		{"api-locks", "overwrites", "request/before/lost-update/POST-orders.1",
+			problem{outcome: cell.Unexpected, mistake: cause.LosesUpdate, sink: "orders", name: "POST /orders (line 4)", records: 1, data: data{"201", "16"}}},
+		{"api-locks", "checks-then-takes", "request/before/lost-update/POST-orders.2",
+			problem{outcome: cell.WrongValue, mistake: cause.LosesUpdate, sink: "stock", data: data{"units", "-1", "22", "201", "409"}}},
+		{"api-seats", "checks-then-books", "lost-update", problem{outcome: cell.Duplicated, mistake: cause.LosesUpdate, sink: "seats", records: 1, data: data{"201", "409"}}},
+		{"api-salts", "overwrites", "request/before/lost-update/POST-orders.1", problem{outcome: cell.WrongValue, mistake: cause.LosesUpdate, sink: "stock", data: data{"units"}}},
 	} {
 		t.Run(c.design+"/"+c.bug, func(t *testing.T) {
 			if c.bug != "reads-by-id" {
@@ -52,12 +53,12 @@ func testApplicationBugsOfTwoRequests(t *testing.T, server sqlServer) {
 				wantExactlyOnce(t, r)
 				return
 			}
-			wantFinding(t, r, c.outcome, c.words...)
+			wantFinding(t, r, c.want)
 		})
 	}
 }
 
-// TestRightApplicationsWithTwoRequests has one short sweep. In the full tier it has five of each design.
+// TestRightApplicationsWithTwoRequests has one short sweep. The full tier has one of each design, and the weekly tier five.
 func TestRightApplicationsWithTwoRequests(t *testing.T) {
 	t.Parallel()
 	testRightApplicationsWithTwoRequests(t, postgres.Get(t))
@@ -66,19 +67,19 @@ func TestRightApplicationsWithTwoRequests(t *testing.T) {
 func testRightApplicationsWithTwoRequests(t *testing.T, server sqlServer) {
 	for design, cells := range map[string]int{"api-relays": 1, "api-confirms": 1, "api-locks": 3, "api-atomic": 3, "api-versions": 3, "api-salts": 3} {
 		t.Run(design, func(t *testing.T) {
-			sweeps := 1
-			if design != "api-locks" || tier.Runs(tier.Full) {
+			if design != "api-locks" {
 				tier.Need(t, tier.Full)
+			}
+			sweeps := 1
+			if tier.Runs(tier.Weekly) {
 				sweeps = repeats(server, 5)
 			}
 			t.Parallel()
 			for range sweeps {
 				r := sweepOverlaps(t, server, design, "", "--only", "slow-commit", "--only", "lost-update")
 				wantExactlyOnce(t, r)
-				saysHow := slices.ContainsFunc(r.NotTried, func(u trial.Untried) bool {
-					return strings.Contains(u.Why, "add two requests that change the same row")
-				})
-				if len(r.Cells) != cells || saysHow != (cells == 1) {
+				_, lostUpdate := faults.TextsOf(cell.Cell{Fault: trial.LostUpdate})
+				if len(r.Cells) != cells || hasUntried(r, lostUpdate) != (cells == 1) {
 					t.Errorf("%d cells, want %d; not tried: %v", len(r.Cells), cells, r.NotTried)
 				}
 			}

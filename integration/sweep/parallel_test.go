@@ -4,23 +4,26 @@ package sweep_test
 
 import (
 	"slices"
-	"strings"
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/judge/cause"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/note"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
+	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
 )
 
 func TestJoinDuringWork(t *testing.T) {
 	t.Parallel()
-	join := pair{"drains", "discards-offsets", "join", append(flagsOf(t, "ledger"), twoPartitions...), "when partitions are revoked, commit what is done", cell.ExactlyOnce}
+	join := pair{"drains", "discards-offsets", "join", append(flagsOf(t, "ledger"), twoPartitions...), problem{outcome: cell.Duplicated, mistake: cause.RepeatsWork}, cell.ExactlyOnce}
 	join.check(t)
 	t.Run("where duplicates are allowed", func(t *testing.T) {
 		t.Parallel()
 		allowed := join
 		allowed.flags = slices.Concat(join.flags, []string{"--expect", "at-least-once"})
-		if _, code, report := allowed.sweep(t, join.bug); code != 0 || !strings.Contains(report, "\nrebalance: the program repeats work") {
-			t.Errorf("exit code %d, want 0 and a note:\n%s", code, report)
-		}
+		r := allowed.sweep(t, join.bug)
+		wantState(t, r, result.Passed)
+		wantNote(t, r, note.Rebalance)
 	})
 }
 
@@ -30,8 +33,9 @@ func TestDisorderWithoutFaults(t *testing.T) {
 	t.Run("wrong, whatever is selected", func(t *testing.T) {
 		t.Parallel()
 		r := sweepCommand(t, nil, slices.Concat(flags, []string{"--only", "backlog"}), service(t, "workers", "any-worker"))
-		wantFinding(t, r, cell.Reordered, "no fault is needed", "choose the worker by the key")
-		if r.Broken != 1 || hasUntried(r.NotTried, "order") {
+		wantFinding(t, r, problem{outcome: cell.Reordered, mistake: cause.SharesKey})
+		isOrder := func(u trial.Untried) bool { return data{"order"}.in(u.What) }
+		if r.Broken != 1 || slices.ContainsFunc(r.NotTried, isOrder) {
 			t.Errorf("%d cells break, want 1; not tried: %v", r.Broken, r.NotTried)
 		}
 	})
@@ -43,5 +47,5 @@ func TestDisorderWithoutFaults(t *testing.T) {
 
 func TestOnePartitionFails(t *testing.T) {
 	t.Parallel()
-	pair{"bulk", "repeats-all", "one-partition", append(flagsOf(t, "bulk"), "--topic", "invoices:2"), "send only the failed records again", cell.ExactlyOnce}.check(t)
+	pair{"bulk", "repeats-all", "one-partition", append(flagsOf(t, "bulk"), "--topic", "invoices:2"), problem{outcome: cell.Duplicated, mistake: cause.Resends}, cell.ExactlyOnce}.check(t)
 }

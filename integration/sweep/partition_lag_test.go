@@ -6,10 +6,12 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/judge/cause"
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
@@ -33,24 +35,27 @@ func TestPartitionLagOfApplication(t *testing.T) {
 		return sweepCommand(t, nil, append(flags, "--requests", file, withTables(t, "read_model.sql"),
 			"--process", "api=PORT={port:web} "+program+" order-events {dir} "+bug, "--process", "worker="+program+" order-rows"), nil)
 	}
+	const lag = "worker:fetch/before/lag/POST-orders.partition"
+	overtaken := problem{outcome: cell.Unexpected, mistake: cause.NeedsOrder, data: data{"--topic"}} // that flag helps only within one topic
 
 	t.Run("each event has its own key", func(t *testing.T) {
 		t.Parallel()
 		r := sweep(t, "own-keys", "--only=lag")
 		wantState(t, r, result.Undecided)
-		wantCell(t, r, "worker:fetch/before/lag/POST-orders.partition", cell.Unexpected, "are in different partitions")
+		wantCellWith(t, r, lag, overtaken)
 	})
 	t.Run("random keys", func(t *testing.T) {
 		tier.Need(t, tier.Full)
 		t.Parallel()
 		r := sweep(t, "random-keys", "--only=lag", "--env=LUCK="+filepath.Join(t.TempDir(), "luck"))
 		wantState(t, r, result.Undecided)
-		wantCell(t, r, "worker:fetch/before/lag/POST-orders.partition", cell.Unexpected, "are in different partitions")
+		wantCellWith(t, r, lag, overtaken)
 	})
 	t.Run("the order is the key", func(t *testing.T) {
 		tier.Need(t, tier.Full)
 		t.Parallel()
-		if r := sweep(t, "", "--list"); len(r.Listed) == 0 || strings.Contains(fmt.Sprint(r.Listed), "partition") {
+		isOfPartition := func(c result.ListedCell) bool { return strings.Contains(c.Name(), "partition") }
+		if r := sweep(t, "", "--list"); len(r.Listed) == 0 || slices.ContainsFunc(r.Listed, isOfPartition) {
 			t.Errorf("got the cells %+v, want no lag of a partition", r.Listed)
 		}
 	})

@@ -3,27 +3,24 @@
 package sweep_test
 
 import (
-	"slices"
 	"strings"
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
+	"github.com/fencepostmq/fencepost/internal/verdict"
 )
 
 func TestErrorBeforeFirstRecord(t *testing.T) {
 	t.Parallel()
-	for flag, want := range map[string]struct {
-		code int
-		text string
-	}{"--strict=false": {0, "allowed 1 fault made the program exit"}, "--strict": {1, "Bug 1: the program gave up"}} {
-		code, p := commandtest.Run(t, slices.Concat([]string{"sweep", "--only", "init_producer_id/before/disconnect", flag}, service(t, "one-record", ""))...)
-		out := strings.Join(strings.Fields(p.Stdout.String()), " ")
-		if code != want.code || !strings.Contains(out, want.text) {
-			t.Errorf("%s: exit code %d, want %d with %q:\n%s", flag, code, want.code, want.text, out)
+	for flag, want := range map[string]int{"--strict=false": 0, "--strict": 1} {
+		code, r, texts := sweepWithReports(t, nil, append([]string{"--only", "init_producer_id/before/disconnect", flag}, service(t, "one-record", "")...)...)
+		if wantCells(t, r, 1, cell.ProgramFailed); code != want || r.Broken != want {
+			t.Errorf("%s: exit code %d, and %d cells break; want %d for both", flag, code, r.Broken, want)
 		}
-		if !strings.Contains(out, "kgo.AlwaysRetryEOF()") || strings.Contains(out, "not exactly once") {
+		out := texts["standard output"]
+		if !strings.Contains(out, "kgo.AlwaysRetryEOF()") || strings.Contains(out, string(verdict.NotExactlyOnce)) {
 			t.Errorf("%s: want the client's setting, and no verdict:\n%s", flag, out)
 		}
 	}
@@ -48,7 +45,7 @@ func TestWaitForResponse(t *testing.T) {
 			t.Parallel()
 			writer := commandtest.Writer(t, "confluent-kafka", "20", "each", "enable.idempotence=true", "socket.timeout.ms="+c.timeout)
 			r := sweepCommand(t, nil, append(c.flags, "--repeat", "1"), append([]string{"--", "sh", "-c", `"$@"; ` + c.afterwards, "sh"}, writer...))
-			if len(r.Cells) != 1 || r.Cells[0].Outcome != c.want || hasUntried(r.NotTried, "timeout") {
+			if len(r.Cells) != 1 || r.Cells[0].Outcome != c.want || hasUntried(r, "--delay") {
 				t.Errorf("got %+v, want %q; not tried are %v", r.Cells, c.want, r.NotTried)
 			}
 		})

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
+	"github.com/fencepostmq/fencepost/internal/verdict"
 )
 
 // TestLateCommit has programs whose commit times out although it has worked.
@@ -43,7 +44,7 @@ func TestLateCommit(t *testing.T) {
 // TestProducesNothing wants the reason why a program produces nothing, in a sweep and in a single run.
 func TestProducesNothing(t *testing.T) {
 	t.Parallel()
-	const flush, topic = "does it exit before it flushes its producer?", "--topic"
+	const flush, topic = verdict.NoFlush, "--topic"
 	for bug, c := range map[string]struct{ want, not string }{"no-flush": {flush, topic}, "no-topic": {topic, flush}} {
 		for mode, args := range map[string][]string{"sweep": {"sweep"}, "single run": nil} {
 			t.Run(bug+" in a "+mode, func(t *testing.T) {
@@ -61,7 +62,7 @@ func TestProducesNothing(t *testing.T) {
 func TestOnlyWithoutCell(t *testing.T) {
 	t.Parallel()
 	r := sweepCommand(t, nil, []string{"--only", "produce/after/disconnect/first", "--only", "offset_commit"}, service(t, "transfer", ""))
-	if !hasUntried(r.NotTried, "--only offset_commit") || len(r.Untested) != 1 || !strings.HasPrefix(r.Untested[0], "--only offset_commit") {
+	if !hasUntried(r, "--only offset_commit") || len(r.Untested) != 1 || !strings.Contains(r.Untested[0], "--only offset_commit") {
 		t.Errorf("not tried are %v, and untested %q", r.NotTried, r.Untested)
 	}
 }

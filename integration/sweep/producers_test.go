@@ -140,10 +140,16 @@ func TestSweepDelay(t *testing.T) {
 	for client, settings := range map[string]string{"kafkajs": "requestTimeout=500", "aiokafka": "request_timeout_ms=500"} {
 		t.Run(client, func(t *testing.T) {
 			t.Parallel()
-			args := []string{"sweep", "--verbose", "--delay", "1s", "--only", "produce/*/delay/first", "--"}
+			args := []string{"sweep", "--output", "json", "--delay", "1s", "--only", "produce/*/delay/first", "--"}
 			code, p := commandtest.Run(t, append(args, commandtest.Writer(t, client, "2", "each", settings)...)...)
-			if out := p.Stdout.String(); code != 1 || strings.Count(out, "! probably duplicated  delay 1s ") != 2 {
-				t.Errorf("exit code %d, or other than two cells with duplicates", code)
+			var result struct{ Cells []sweepCell }
+			if err := json.Unmarshal([]byte(p.Stdout.String()), &result); err != nil || code != 1 || len(result.Cells) != 2 {
+				t.Fatalf("exit code %d, %d cells and %v; want 1 and two cells", code, len(result.Cells), err)
+			}
+			for _, c := range result.Cells {
+				if !c.Breaks || c.Outcome != string(cell.ProbablyDuplicated) || !strings.HasPrefix(c.Rule, "delay 1s ") {
+					t.Errorf("want a duplicate after the delay, got %+v", c)
+				}
 			}
 		})
 	}

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/judge/cause"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
@@ -39,10 +40,8 @@ func TestReadModel(t *testing.T) {
 		if len(r.Findings) != 1 || r.Broken != 2 {
 			t.Fatalf("%d cells break, with %d findings; want one finding for the INSERT and the DELETE", r.Broken, len(r.Findings))
 		}
-		wantFinding(t, r, cell.Lost, "do not commit past a record whose work has failed") // either cell may stand for it
-		if c := r.Cells[0]; c.Outcome != cell.Lost || !strings.Contains(c.Report, "line 2") {
-			t.Errorf("%s has not lost line 2:\n%s", c.Name(), c.Report)
-		}
+		wantFinding(t, r, problem{outcome: cell.Lost, mistake: cause.CommitsPastFailure}) // either cell may stand for it
+		wantCellWith(t, r, r.Cells[0].Name(), problem{outcome: cell.Lost, name: "410"})
 	})
 	t.Run("a right service", func(t *testing.T) {
 		t.Parallel()
@@ -62,8 +61,11 @@ func TestReadModel(t *testing.T) {
 				"--requests", dir + "/orders.http", "--dependency", database, "--topic", "orders", "--only", "worker:offset_commit/after/kill/POST-orders@1",
 				"--process", "api=PORT={port:web} " + program + " read-model-api", "--process", "worker=" + program + " read-model {dir} " + bug,
 			}, nil)
-			if r.Broken != broken || broken > 0 && !strings.Contains(r.Findings[0].Evidence, "a later one hides the damage") {
+			if r.Broken != broken {
 				t.Errorf("%d cells break, want %d: %+v", r.Broken, broken, r.Findings)
+			}
+			if broken > 0 {
+				wantFinding(t, r, problem{outcome: cell.Lost, mistake: cause.CommitsEarly, sink: "latest", process: "worker"})
 			}
 		})
 	}
@@ -77,7 +79,7 @@ func TestLateRetryInTopic(t *testing.T) {
 	if len(r.Cells) != 2 || r.Broken != 2 || len(r.Findings) != 1 {
 		t.Fatalf("%d of %d cells break, with %d findings; want two cells with the same finding", r.Broken, len(r.Cells), len(r.Findings))
 	}
-	wantFinding(t, r, cell.WrongValue, `"o-01" (line 1) was written after`, "hold later records back")
+	wantFinding(t, r, problem{outcome: cell.WrongValue, mistake: cause.RetriesLate, data: data{"o-01"}})
 	// The cell that ends first runs again, and then stands for the finding.
 	if f := &r.Findings[0]; r.Cell(f).BrokeAgain == nil || !strings.HasPrefix(f.Repeat, "fencepost sweep --only "+text.ShellWord(f.Cells[0])+" --") {
 		t.Errorf("the cell did not run again, or the command to repeat it is %q", f.Repeat)

@@ -77,16 +77,18 @@ func TestRealData(t *testing.T) {
 		t.Parallel()
 		url := newBilling(t, pg)
 		dotEnv := "DATABASE_URL=" + url + "\nTEST_DATABASE_URL=" + newBilling(t, pg)
-		code, stdout, stderr := runToEnd(t, sweepInProject(t, ".env", dotEnv, design, "--dependency", "DATABASE_URL="+url)...)
-		if wantRows(t, url, "0"); code != 0 || strings.Contains(stdout+stderr, "real") {
+		report, read := jsonReport(t)
+		code, stdout, stderr := runToEnd(t, sweepInProject(t, ".env", dotEnv, design, "--dependency", "DATABASE_URL="+url, report)...)
+		if wantRows(t, url, "0"); code != 0 || warnsOfRealData(read()) {
 			t.Errorf("exit code %d:\n%s%s", code, stderr, stdout)
 		}
 	})
 	for _, flag := range []string{"--confine=false", "--may-connect=localhost:" + pg.Port} {
 		t.Run("a pass names a database that is not compared", func(t *testing.T) {
 			t.Parallel()
-			code, stdout, _ := runToEnd(t, sweepInProject(t, "settings", "DATABASE_URL="+newBilling(t, pg), design, flag)...)
-			wantMatches(t, stdout, `UNTESTED +nothing in `+server+` was compared\n`)
+			report, read := jsonReport(t)
+			code, _, _ := runToEnd(t, sweepInProject(t, "settings", "DATABASE_URL="+newBilling(t, pg), design, flag, report)...)
+			wantUntested(t, read(), "PostgreSQL", "127.0.0.1:"+pg.Port)
 			if code != 0 {
 				t.Errorf("exit code %d", code)
 			}
@@ -125,8 +127,9 @@ func TestRealDataInRedis(t *testing.T) {
 		t.Parallel()
 		port := servertest.FreePort(t)
 		setup := servertest.Find(t, "redis-server", "redis-server") + " --bind 127.0.0.1 --port " + port + " --dir {dir} & until redis-cli -p " + port + " ping; do :; done"
-		code, stdout, stderr := sweep(t, "--setup", setup, "--env", "REDIS_URL=redis://127.0.0.1:"+port)
-		if code != 0 || strings.Contains(stdout+stderr, "real") {
+		report, read := jsonReport(t)
+		code, stdout, stderr := sweep(t, report, "--setup", setup, "--env", "REDIS_URL=redis://127.0.0.1:"+port)
+		if code != 0 || warnsOfRealData(read()) {
 			t.Errorf("exit code %d:\n%s%s", code, stderr, stdout)
 		}
 	})
@@ -176,7 +179,7 @@ func TestRealDataInMySQL(t *testing.T) {
 		books := newBilling(t, my)
 		shop := my.NewDatabase(t, "CREATE TABLE inbox (order_id varchar(20) PRIMARY KEY); CREATE VIEW ledger AS SELECT * FROM "+path.Base(books)+".ledger")
 		flags := []string{"--input", "orders=" + ordersFile(t), "--dependency", "DATABASE_URL=" + shop, "--dependency", "BOOKS=" + books, "--only", "DATABASE_URL/after/cut/2"}
-		wantFinding(t, sweepCommand(t, nil, flags, service(t, "sql-inbox", "two-transactions")), cell.Duplicated, "BOOKS.ledger")
+		wantFinding(t, sweepCommand(t, nil, flags, service(t, "sql-inbox", "two-transactions")), problem{outcome: cell.Duplicated, sink: "BOOKS.ledger"})
 		wantRows(t, books, "0")
 	})
 	wantNoCopies(t, my)
@@ -193,7 +196,7 @@ func TestSecretOfTheOriginal(t *testing.T) {
 		"--broker-config", jaas, "--broker-config", "delegation.token.secret.key=Dlg-Key-55810",
 	}
 	_, r, texts := sweepWithReports(t, nil, append(flags, service(t, "sql-balance", "no-inbox")...)...)
-	wantFinding(t, r, cell.WrongValue, `accounts.balance of "***"`)
+	wantFinding(t, r, problem{outcome: cell.WrongValue, data: data{"accounts.balance", "***"}})
 	for where, text := range texts {
 		if found := regexp.MustCompile(`sk_live_\w|Al1ce|Dlg-Key`).FindString(text); found != "" {
 			t.Errorf("%s has %s", where, found)

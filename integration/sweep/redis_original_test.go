@@ -43,7 +43,7 @@ func TestDependencyRedisOriginal(t *testing.T) {
 		commands                  []string // the flags that get a command which writes to Redis
 		code                      int
 	}{
-		"an unused module":         {flags: sweep, firstCommand: "PING", want: "copies of redis"},
+		"an unused module":         {flags: sweep, firstCommand: "PING", want: "PASSED"},
 		"a module":                 {flags: sweep, firstCommand: useModule, want: "uses TINY.ONE" + lacks, code: 2},
 		"a module in a script":     {flags: "sweep --list", firstCommand: `EVAL "return redis.call('tiny.one')" 0`, want: "in a script" + lacks, code: 2},
 		"a module in a single run": {firstCommand: useModule, want: "uses TINY.ONE" + lacks, code: 2},
@@ -98,8 +98,8 @@ func TestDependencyRedisInit(t *testing.T) {
 		t.Fatal(err)
 	}
 	// This cell counts a delivery twice, so it would fail if init took the keys for outputs.
-	if output, code := inProject(t, dir, "sweep", "--only", "REDIS_URL/after/cut/1", "--setup", "true"); code != 3 || strings.Contains(output, "WARNING") {
-		t.Errorf("exit code %d:\n%s", code, output)
+	if code, r := sweepInFolder(t, dir, "--only", "REDIS_URL/after/cut/1", "--setup", "true"); code != 3 || warnsOfRealData(r) {
+		t.Errorf("exit code %d, with the notes %v", code, r.Notes)
 	}
 }
 
@@ -112,7 +112,7 @@ func TestDependencyRedisSecrets(t *testing.T) {
 	askRedis(t, url, "set", "login:"+email+":tries", "1", "ex", "9000")
 	flags := []string{"--input", "orders=" + ordersFile(t), "--dependency", "REDIS_URL=" + url, "--copy", "REDIS_URL", "--only", "REDIS_URL/after/cut/1"}
 	_, r, texts := sweepWithReports(t, nil, append(flags, slices.Insert(command, 1, "env", "QUOTA=quota:"+token)...)...)
-	wantFinding(t, r, cell.WrongValue, "account:cem")
+	wantFinding(t, r, problem{outcome: cell.WrongValue, data: data{"account:cem"}})
 	wantMatches(t, texts["r.json"], `quota:\*\*\*`, `REDIS_URL\.login\.tries`)
 	for where, text := range texts {
 		if strings.Contains(text, token) || strings.Contains(text, email) {

@@ -64,7 +64,7 @@ func TestDependencyRedis(t *testing.T) {
 	}
 	t.Run("keys are the only outputs", func(t *testing.T) {
 		r := sweep(t, "redis-balance", "repeats", "--only", "REDIS_URL/after/cut/1")
-		wantFinding(t, r, cell.WrongValue, `REDIS_URL.account.cents of "account:cem" is 528, and 526`, "o-02")
+		wantFinding(t, r, problem{outcome: cell.WrongValue, direction: tooHigh, data: data{"REDIS_URL.account.cents", "account:cem", "528", "526", "o-02"}})
 	})
 	t.Run("a script", func(t *testing.T) {
 		r := sweep(t, "redis-balance", "", "--only", "REDIS_URL/after/cut/1", "--copy", "REDIS_URL")
@@ -74,13 +74,13 @@ func TestDependencyRedis(t *testing.T) {
 	})
 	t.Run("a lease", func(t *testing.T) {
 		r := sweep(t, "redis-lease", "", "--only", "REDIS_URL/after/kill/1")
-		if wantPass(t, r); !slices.ContainsFunc(r.Notes, func(n note.Note) bool { return n.Name == note.Lease && strings.Contains(n.Text, "expire early") }) {
+		if wantPass(t, r); !hasNote(r, note.Lease) {
 			t.Errorf("the notes are %+v", r.Notes)
 		}
 	})
 	t.Run("keys beside tables", func(t *testing.T) {
 		r := sweep(t, "redis-counter", "", "--only", "REDIS_URL/after/cut/1")
-		wantQuestion(t, r, result.Question{Ignore: []string{"REDIS_URL.deliveries"}, Copies: []string{"REDIS_URL"}}, `"deliveries:cem" is 5, and 4 without faults`)
+		wantQuestion(t, r, result.Question{Ignore: []string{"REDIS_URL.deliveries"}, Copies: []string{"REDIS_URL"}}, "deliveries:cem", "5", "4")
 	})
 	t.Run("keys beside tables, with --ignore", func(t *testing.T) {
 		tier.Need(t, tier.Full)
@@ -95,14 +95,14 @@ func TestDependencyRedis(t *testing.T) {
 	})
 	t.Run("keys beside tables, with --copy", func(t *testing.T) {
 		tier.Need(t, tier.Full)
-		wantFinding(t, sweep(t, "redis-counter", "", "--only", "REDIS_URL/after/cut/1", "--copy", "REDIS_URL"), cell.WrongValue, "REDIS_URL.deliveries")
+		wantFinding(t, sweep(t, "redis-counter", "", "--only", "REDIS_URL/after/cut/1", "--copy", "REDIS_URL"), problem{outcome: cell.WrongValue, sink: "REDIS_URL.deliveries"})
 	})
 	t.Run("a doubled counter beside a table", func(t *testing.T) {
-		wantFinding(t, sweep(t, "redis-counter", "", "--only", "offset_commit/before/kill/first", "--copy", "REDIS_URL"), cell.WrongValue, "REDIS_URL.deliveries")
+		wantFinding(t, sweep(t, "redis-counter", "", "--only", "offset_commit/before/kill/first", "--copy", "REDIS_URL"), problem{outcome: cell.WrongValue, sink: "REDIS_URL.deliveries"})
 	})
 	t.Run("a mark before the work", func(t *testing.T) {
 		tier.Need(t, tier.Full)
-		wantFinding(t, sweep(t, "sql-cache", "marks-first", "--only", "REDIS_URL/after/cut/1"), cell.Lost, "o-02")
+		wantFinding(t, sweep(t, "sql-cache", "marks-first", "--only", "REDIS_URL/after/cut/1"), problem{outcome: cell.Lost, name: "o-02"})
 	})
 }
 

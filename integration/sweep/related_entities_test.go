@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/judge/cause"
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
@@ -86,24 +87,24 @@ func TestRelatedLagWithBranches(t *testing.T) {
 	tier.Need(t, tier.Full)
 	t.Parallel()
 	const lag = "input/before/lag/first-in-paid"
+	setBack := problem{outcome: cell.WrongValue, mistake: cause.NeedsOrder, data: data{"parcels.status", "PAID", "SENT"}}
 	small := func(n int) int { return n - 9 } // as the versions of other rows
 	for name, c := range map[string]struct {
 		design, bug string
 		cents       func(int) int
-		outcome     cell.Outcome
-		says        string
+		want        problem
 		state       result.State
 	}{
-		"a status is set back":           {"parcels", "resets-status", hundreds, cell.WrongValue, `is "PAID", and "SENT" without faults`, result.Failed},
-		"the amounts are small":          {"parcels", "resets-status", small, cell.WrongValue, `is "PAID", and "SENT" without faults`, result.Failed},
-		"the status is right":            {"parcels", "", hundreds, cell.ExactlyOnce, "", result.Passed},
-		"only the last event differs":    {"parcel-trail", "", hundreds, cell.WrongValue, "this proves no bug", result.Undecided},
-		"the status differs beside that": {"parcel-trail", "resets-status", hundreds, cell.WrongValue, "parcels.status", result.Failed},
+		"a status is set back":           {"parcels", "resets-status", hundreds, setBack, result.Failed},
+		"the amounts are small":          {"parcels", "resets-status", small, setBack, result.Failed},
+		"the status is right":            {"parcels", "", hundreds, problem{outcome: cell.ExactlyOnce}, result.Passed},
+		"only the last event differs":    {"parcel-trail", "", hundreds, problem{outcome: cell.WrongValue, isUnproven: true}, result.Undecided},
+		"the status differs beside that": {"parcel-trail", "resets-status", hundreds, problem{outcome: cell.WrongValue, data: data{"parcels.status"}}, result.Failed},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			r := sweepCommand(t, nil, append(parcelFlags(t, c.cents), "--forbid=lag", "--only="+lag), service(t, c.design, c.bug))
-			wantCell(t, r, lag, c.outcome, c.says)
+			wantCellWith(t, r, lag, c.want)
 			wantState(t, r, c.state)
 		})
 	}
@@ -124,20 +125,19 @@ func TestRelatedKillInLastFile(t *testing.T) {
 	const kill = "fetch/after/kill/first@transfers-10"
 	for name, c := range map[string]struct {
 		design, bug, flag string
-		outcome           cell.Outcome
-		says              string
+		want              problem
 		state             result.State
 	}{
-		"transfers are booked again": {"bank", "books-again", "--expect=exactly-once", cell.WrongValue, "accounts.cents", result.Failed},
-		"that is allowed":            {"bank", "books-again", "--expect=at-least-once", cell.WrongValue, "", result.Passed},
-		"the position is stored":     {"bank", "", "--expect=exactly-once", cell.ExactlyOnce, "", result.Passed},
-		"a view takes another way":   {"bank-view", "", "--ignore=accounts.changed_by", cell.WrongValue, "this proves no bug", result.Undecided},
-		"only a text shows that way": {"bank-view", "", "--ignore=accounts.last_cents", cell.Undecided, "accounts.changed_by", result.Undecided},
+		"transfers are booked again": {"bank", "books-again", "--expect=exactly-once", problem{outcome: cell.WrongValue, data: data{"accounts.cents"}}, result.Failed},
+		"that is allowed":            {"bank", "books-again", "--expect=at-least-once", problem{outcome: cell.WrongValue}, result.Passed},
+		"the position is stored":     {"bank", "", "--expect=exactly-once", problem{outcome: cell.ExactlyOnce}, result.Passed},
+		"a view takes another way":   {"bank-view", "", "--ignore=accounts.changed_by", problem{outcome: cell.WrongValue, isUnproven: true}, result.Undecided},
+		"only a text shows that way": {"bank-view", "", "--ignore=accounts.last_cents", problem{outcome: cell.Undecided, data: data{"accounts.changed_by"}}, result.Undecided},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			r := sweepCommand(t, nil, append(bankFlags(t), "--quick", c.flag, "--only="+kill), service(t, c.design, c.bug))
-			wantCell(t, r, kill, c.outcome, c.says)
+			wantCellWith(t, r, kill, c.want)
 			wantState(t, r, c.state)
 		})
 	}

@@ -3,11 +3,14 @@
 package sweep_test
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/judge/cause"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trace"
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
 	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
@@ -55,7 +58,8 @@ func TestRelatedLostUpdate(t *testing.T) {
 	command := service(t, "saga", "skips-failures")
 	database := postgres.Get(t).NewDatabase(t, readFile(t, "../service/related.sql")+olderOrder)
 	r := sweepCommand(t, nil, append(ordersAndPayments(t), "--dependency=DATABASE_URL="+database, "--only="+update), command)
-	if c := wantCell(t, r, update, cell.WrongValue, `"o-02"`, `"NEW"`, `"PAID"`); !c.Breaks || !strings.HasPrefix(c.Call, "UPDATE orders") {
+	c := wantCellWith(t, r, update, problem{outcome: cell.WrongValue, data: data{"o-02", "NEW", "PAID"}})
+	if !c.Breaks || !strings.HasPrefix(c.Call, "UPDATE orders") {
 		t.Errorf("breaks is %v at %q; want a cell that breaks at the UPDATE", c.Breaks, c.Call)
 	}
 }
@@ -87,7 +91,7 @@ func TestRelatedSkippedCancellation(t *testing.T) {
 		inputOf(t, "orders", events[:8]), inputOf(t, "cancellations", events[8:9]), "--env=TOPICS=orders,cancellations", "--in-order",
 		withTables(t, "inventory.sql"), "--ignore=handled", "--only=" + backlog,
 	}, command)
-	wantCell(t, r, backlog, cell.WrongValue, `"undo-11") is missing`, "auto.offset.reset=earliest")
+	wantCellWith(t, r, backlog, problem{outcome: cell.WrongValue, mistake: cause.BeginsLate, data: data{"undo-11", "auto.offset.reset=earliest"}})
 }
 
 // TestRelatedWithoutKeys has one file in which each payment follows its order. Two partitions would separate them.
@@ -118,9 +122,8 @@ func TestRelatedInOrder(t *testing.T) {
 
 	var fetched []string
 	for _, e := range c.Events {
-		if request, ok := strings.CutPrefix(e.Text, "Fetch "); ok {
-			topic, _, _ := strings.Cut(request, "-")
-			fetched = append(fetched, topic)
+		if e.Kind == trace.Fetched {
+			fetched = append(fetched, regexp.MustCompile("orders|payments").FindString(e.Text))
 		}
 	}
 	if diff := cmp.Diff([]string{"orders", "payments", "orders", "payments"}, slices.Compact(fetched)); diff != "" {

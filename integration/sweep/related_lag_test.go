@@ -4,10 +4,10 @@ package sweep_test
 
 import (
 	"slices"
-	"strings"
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/judge/cause"
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
@@ -18,22 +18,23 @@ const lateOrders = "input/before/lag/first-in-orders"
 func TestRelatedLag(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
-		bug     string
-		tier    tier.Tier // of the sweep without flags
-		outcome cell.Outcome
-		words   string
+		bug  string
+		tier tier.Tier // of the sweep without flags
+		want problem
 	}{
-		{"drops-early-payment", tier.EndToEnd, cell.Lost, `12 records are not in table "orders"`},
-		{"drops-early-status", tier.Full, cell.WrongValue, `the status stays "NEW"`},
-		{"resets-status", tier.Full, cell.WrongValue, `the late record has set "PAID" back to "NEW"`},
-		{"waits-for-order", tier.Full, cell.Stalled, "wait in its poll loop for a record that only this loop can read"},
-		{"sets-early-aside", tier.Full, cell.Moved, `only in table "dead_letters"`},
+		// Only the wording says how a status has come about, and why the program stalls.
+		{"drops-early-payment", tier.EndToEnd, problem{outcome: cell.Lost, sink: "orders", records: 12}},
+		{"drops-early-status", tier.Full, problem{outcome: cell.WrongValue, data: data{"NEW", "stays"}}},
+		{"resets-status", tier.Full, problem{outcome: cell.WrongValue, data: data{"PAID", "NEW", "back"}}},
+		{"waits-for-order", tier.Full, problem{outcome: cell.Stalled, data: data{"poll loop"}}},
+		{"sets-early-aside", tier.Full, problem{outcome: cell.Moved, data: data{"dead_letters"}}},
 	} {
+		c.want.mistake, c.want.data = cause.NeedsOrder, append(c.want.data, "p-51", "o-01")
 		sweep := func(t *testing.T, need tier.Tier, flags ...string) result.Result {
 			tier.Need(t, need)
 			t.Parallel()
 			r := sweepRelated(t, "order-view", c.bug, slices.Concat(ordersAndPayments(t), flags, []string{"--only=lag"})...)
-			wantCell(t, r, lateOrders, c.outcome, `payments "p-51" (line 1) came before orders "o-01"`, c.words, "one topic", "store an early record")
+			wantCellWith(t, r, lateOrders, c.want)
 			return r
 		}
 		t.Run(c.bug+" is undecided", func(t *testing.T) {
@@ -72,24 +73,6 @@ func TestRelatedLagInOneTopic(t *testing.T) {
 	t.Parallel()
 	r := sweepRelated(t, "order-view", "resets-status", "--env=TOPICS=events", "--topic=events:2", "--input-key=id", "--only=lag",
 		"--in-order", inputOf(t, "events", relatedLines(t, "orders")), inputOf(t, "events", relatedLines(t, "payments")))
-	wantCell(t, r, "input/before/lag/first", cell.WrongValue, `the late record has set "PAID" back to "NEW"`)
+	wantCellWith(t, r, "input/before/lag/first", problem{outcome: cell.WrongValue, mistake: cause.NeedsOrder, data: data{"PAID", "NEW"}})
 	wantState(t, r, result.Undecided)
-}
-
-// wantCell fails unless a cell has run with an outcome, and its report and causes have the words.
-func wantCell(t *testing.T, r result.Result, name string, outcome cell.Outcome, words ...string) result.CellResult {
-	t.Helper()
-	i := slices.IndexFunc(r.Cells, func(c result.CellResult) bool { return c.Name() == name })
-	if i < 0 {
-		t.Fatalf("none of the %d cells is %s", len(r.Cells), name)
-	}
-	c := r.Cells[i]
-	text := c.Report
-	for _, p := range c.Problems {
-		text += "\n" + p.Because
-	}
-	if c.Outcome != outcome || slices.ContainsFunc(words, func(w string) bool { return !strings.Contains(text, w) }) {
-		t.Errorf("%s: %s, want %s with %q\n%s", name, c.Outcome, outcome, words, text)
-	}
-	return c
 }

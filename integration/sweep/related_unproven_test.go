@@ -47,9 +47,9 @@ func patientJoinFlags(t *testing.T) []string {
 }
 
 // wantUnproven fails unless a cell has an outcome that leaves the sweep undecided.
-func wantUnproven(t *testing.T, r result.Result, name string, outcome cell.Outcome, words ...string) {
+func wantUnproven(t *testing.T, r result.Result, name string, outcome cell.Outcome, want ...string) {
 	t.Helper()
-	wantCell(t, r, name, outcome, append(words, "this proves no bug")...)
+	wantCellWith(t, r, name, problem{outcome: outcome, isUnproven: true, data: want})
 	if r.State() != result.Undecided {
 		t.Errorf("the sweep is %s, want undecided", r.State())
 	}
@@ -61,18 +61,17 @@ func TestRelatedFallback(t *testing.T) {
 	const cut = "RISK_URL/before/cut/1"
 	for name, c := range map[string]struct {
 		bug, flag string
-		outcome   cell.Outcome
-		says      string
+		want      problem
 	}{
-		"another status":                    {"", "--seed=1", cell.Undecided, "--given-up REVIEW"},
-		"a named status":                    {"", "--given-up=REVIEW", cell.GivenUp, `"REVIEW"`},
-		"a missing write":                   {"gives-up", "--seed=1", cell.Lost, `"p-52"`},
-		"another status, and a missing row": {"forgets", "--seed=1", cell.Lost, `table "payments"`},
+		"another status":                    {"", "--seed=1", problem{outcome: cell.Undecided, data: data{"--given-up REVIEW"}}},
+		"a named status":                    {"", "--given-up=REVIEW", problem{outcome: cell.GivenUp, data: data{"REVIEW"}}},
+		"a missing write":                   {"gives-up", "--seed=1", problem{outcome: cell.Lost, data: data{"p-52"}}},
+		"another status, and a missing row": {"forgets", "--seed=1", problem{outcome: cell.Lost, sink: "payments"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			r := sweepCommand(t, nil, append(reviewFlags(t), c.flag, "--only="+cut+"@1"), service(t, "review", c.bug))
-			if got := wantCell(t, r, cut, c.outcome, c.says); got.Breaks != (c.bug != "") {
+			if got := wantCellWith(t, r, cut, c.want); got.Breaks != (c.bug != "") {
 				t.Errorf("breaks is %v", got.Breaks)
 			}
 		})
@@ -91,7 +90,7 @@ func TestRelatedLastWriter(t *testing.T) {
 		wantUnproven(t, sweep(t, "--forbid=undecided", "--forbid=differs"), pause, cell.WrongValue, "parts.changed_by")
 	})
 	t.Run("forbidden", func(t *testing.T) {
-		wantFinding(t, sweep(t, "--forbid=unproven"), cell.WrongValue, "parts.changed_by")
+		wantFinding(t, sweep(t, "--forbid=unproven"), problem{outcome: cell.WrongValue, data: data{"parts.changed_by"}})
 	})
 }
 
@@ -104,7 +103,7 @@ func TestRelatedPatientJoin(t *testing.T) {
 		t.Run(timeout, func(t *testing.T) {
 			t.Parallel()
 			r := sweepCommand(t, nil, append(patientJoinFlags(t), "--timeout="+timeout, "--forbid=undecided", "--only="+kill), service(t, "patient-join", ""))
-			wantUnproven(t, r, kill, cell.Hung, `topic "orders" had no records left`)
+			wantUnproven(t, r, kill, cell.Hung, "orders")
 		})
 	}
 }

@@ -3,13 +3,12 @@
 package sweep_test
 
 import (
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/judge/cause"
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
 	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
 )
@@ -50,17 +49,17 @@ func TestResultOfHangInLenientCell(t *testing.T) {
 // TestAnswerToUndecidedSweep pastes the two commands of a report into a shell.
 func TestAnswerToUndecidedSweep(t *testing.T) {
 	t.Parallel()
-	code, p := commandtest.Run(t, append([]string{"sweep", "--only=" + lostResponse}, afterFault(t, oneMoreOrder)...)...)
-	report := p.Stdout.String()
-	if code != 3 || !strings.Contains(report, "\nUNDECIDED") || strings.Contains(report, "PASSED") || strings.Contains(report, "exactly once") {
+	code, r, texts := sweepWithReports(t, nil, append([]string{"--only=" + lostResponse}, afterFault(t, oneMoreOrder)...)...)
+	report := texts["standard output"]
+	if code != 3 || r.Question == nil || !strings.Contains(report, "UNDECIDED") || strings.Contains(report, "PASSED") {
 		t.Fatalf("exit code %d:\n%s", code, report)
 	}
-	path := "PATH=" + filepath.Dir(commandtest.Path(t)) + ":" + os.Getenv("PATH")
-	for label, want := range map[string]int{"if a bug": 1, "if right": 0} {
-		_, rest, _ := strings.Cut(report, "  "+label+" ")
-		command, _, _ := strings.Cut(rest, "\n")
-		if code, stdout, stderr := runToEnd(t, "env", path, "sh", "-c", command); code != want || !strings.Contains(stdout, " of 1 cells break") {
-			t.Errorf("%s: exit code %d, want %d, of %s\n%s%s", label, code, want, command, stdout, stderr)
+	for command, want := range map[string]int{r.Question.Forbid: 1, r.Question.Allow: 0} {
+		if !strings.Contains(report, command) {
+			t.Errorf("the report lacks %s:\n%s", command, report)
+		}
+		if code, r := pasteCommand(t, command); code != want || len(r.Cells) != 1 {
+			t.Errorf("exit code %d after %d cells, want %d after one, of %s", code, len(r.Cells), want, command)
 		}
 	}
 }
@@ -83,7 +82,7 @@ func TestApplicationWithoutIdempotence(t *testing.T) {
 			t.Parallel()
 			r := sweepCommand(t, nil, append(c.flags, "--only=produce/after/disconnect"), c.args(t, postgres.Get(t), c.bug))
 			if wantState(t, r, c.want); c.want == result.Failed {
-				wantFinding(t, r, cell.Duplicated, `more than once in topic "orders"`, "idempotence")
+				wantFinding(t, r, problem{outcome: cell.Duplicated, mistake: cause.Resends, sink: "orders"})
 			}
 		})
 	}

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/judge/cause"
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
@@ -27,7 +28,7 @@ func testDependencyRetryTopic(t *testing.T, server sqlServer) {
 	}
 	wantLoss := func(t *testing.T, r result.Result) {
 		t.Helper()
-		wantFinding(t, r, cell.Lost, `"o-02"`, `committed in "later" before its retry was done`, "all earlier records of its partition")
+		wantFinding(t, r, problem{outcome: cell.Lost, mistake: cause.CommitsRetryEarly, name: "o-02", data: data{"later"}})
 	}
 	wantOneCell := func(t *testing.T, r result.Result) {
 		t.Helper()
@@ -53,7 +54,7 @@ func testDependencyRetryTopic(t *testing.T, server sqlServer) {
 	})
 	for n := range repeats(server, 5) {
 		t.Run("right in all cells/"+strconv.Itoa(n+1), func(t *testing.T) {
-			tier.Need(t, tier.Full)
+			tier.Need(t, tier.Weekly)
 			wantOneCell(t, sweep(t, service(t, "sql-retries", ""), "--topic", "later"))
 		})
 	}

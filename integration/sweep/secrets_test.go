@@ -101,7 +101,7 @@ func TestTableIsNoSecret(t *testing.T) {
 		INSERT INTO accounts SELECT c, 0 FROM unnest('{ana,bob,cem}'::text[]) c`)
 	flags := []string{"--input", "orders=" + ordersFile(t), "--dependency", "DATABASE_URL=" + url, "--only", "DATABASE_URL/after/kill/1"}
 	_, r, _ := sweepWithReports(t, []string{"APP_SECRET=accounts"}, append(flags, service(t, "sql-balance", "no-inbox")...)...)
-	wantFinding(t, r, cell.WrongValue, "accounts.balance of")
+	wantFinding(t, r, problem{outcome: cell.WrongValue, sink: "accounts", data: data{"accounts.balance"}})
 }
 
 // TestRepeatWithOrdinaryPassword has a password that is also the scheme, the user and a part of a path.
@@ -117,8 +117,7 @@ func TestRepeatWithOrdinaryPassword(t *testing.T) {
 		t.Fatalf("got %+v", r.Findings)
 	}
 	command := strings.Replace(r.Findings[0].Repeat, "***", "cache", 1)
-	p := commandtest.Start(t, nil, "", "sh", "-c", commandtest.Path(t)+strings.TrimPrefix(command, "fencepost"))
-	if code := p.Wait(t); code != 1 || !strings.Contains(p.Stdout.String(), "1 of 1 cells break") || strings.Contains(command, "***") {
+	if code, r := pasteCommand(t, command); code != 1 || len(r.Cells) != 1 || r.Broken != 1 || strings.Contains(command, "***") {
 		t.Errorf("exit code %d of %s", code, command)
 	}
 }

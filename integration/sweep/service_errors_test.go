@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"encoding/xml"
 	"fmt"
+	"html"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -14,6 +15,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trace"
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
 	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
 	"github.com/fencepostmq/fencepost/kafkatest"
@@ -96,6 +98,9 @@ func checkNothingLeft(t *testing.T, temp string) {
 	}
 }
 
+// anyCell matches the name of a cell, and so the progress line of one that has ended.
+const anyCell = `\w/(before|after)/\w`
+
 // TestServiceInterrupted signals a sweep whose cells are running. Their programs are children of a shell, and --setup has left a server.
 func TestServiceInterrupted(t *testing.T) {
 	t.Parallel()
@@ -104,15 +109,18 @@ func TestServiceInterrupted(t *testing.T) {
 			t.Parallel()
 			temp, program := t.TempDir(), service(t, "ledger", "commits-first")[1:]
 			runs, junit := commandtest.WriteFile(t, "runs", ""), commandtest.WriteFile(t, "report.xml", "old")
-			args := slices.Concat([]string{"sweep", "--setup", "touch {dir}/log; tail -f {dir}/log &", "--teardown", "echo {run} >>" + runs, "--report", junit}, flagsOf(t, "ledger"),
+			report, read := jsonReport(t)
+			args := slices.Concat([]string{"sweep", report, "--setup", "touch {dir}/log; tail -f {dir}/log &", "--teardown", "echo {run} >>" + runs, "--report", junit}, flagsOf(t, "ledger"),
 				[]string{"--", "sh", "-c", `"$@"; true`, "sh"}, program)
 			p := commandtest.Start(t, []string{"TMPDIR=" + temp}, "", commandtest.Path(t), args...)
-			p.Find(t, &p.Stderr, `\[ 1/20\]`)
-			if code := p.Signal(t, s); code != 1 || !strings.Contains(p.Stderr.String(), "interrupted after") {
-				t.Errorf("exit code %d", code)
+			p.Find(t, &p.Stderr, anyCell)
+			code := p.Signal(t, s)
+			r := read()
+			if code != 1 || !r.Interrupted || r.Planned != 20 {
+				t.Errorf("exit code %d; interrupted is %t, with %d planned cells", code, r.Interrupted, r.Planned)
 			}
 			checkNothingLeft(t, temp)
-			ended := strings.Count(p.Stderr.String(), "\n[")
+			ended := len(r.Cells)
 			if n := strings.Count(readFile(t, runs), "\n"); n <= 2+ended {
 				t.Errorf("--teardown ran %d times, want it also for the runs that were interrupted after %d cells", n, ended)
 			}
@@ -152,22 +160,25 @@ sweep:
 		}
 		return data
 	}
-	if code != 1 || p.Stdout.String() != string(read("r.txt")) || !strings.Contains(p.Stdout.String(), "repeat with: fencepost sweep --only offset_commit/before/kill/first --scenario "+file+"\n") {
+	if code != 1 || p.Stdout.String() != string(read("r.txt")) || !strings.Contains(p.Stdout.String(), "fencepost sweep --only offset_commit/before/kill/first --scenario "+file) {
 		t.Errorf("exit code %d, or the text is wrong", code)
 	}
 	var result result.Result
 	if err := json.Unmarshal(read("r.json"), &result); err != nil || result.Broken != 1 || len(result.Cells) != 2 {
-		t.Errorf("JSON has %d of %d broken cells: %v", result.Broken, len(result.Cells), err)
+		t.Fatalf("JSON has %d of %d broken cells: %v", result.Broken, len(result.Cells), err)
 	}
 	var suite struct {
 		Failures []string `xml:"testcase>failure"`
 	}
-	if err := xml.Unmarshal(read("r.xml"), &suite); err != nil || len(suite.Failures) != 1 || !strings.Contains(suite.Failures[0], `orders "o-01"`) {
+	if err := xml.Unmarshal(read("r.xml"), &suite); err != nil || len(suite.Failures) != 1 || !strings.Contains(suite.Failures[0], "o-01") {
 		t.Errorf("JUnit has the failures %q: %v", suite.Failures, err)
 	}
-	for _, step := range []string{"Fetch orders-0 offsets 0 to 3", "OffsetCommit orders-0 at 1", "the program is killed", "the program starts again"} {
-		if !strings.Contains(string(read("r.html")), step) {
-			t.Errorf("the page does not draw %q", step)
+	for _, kind := range []trace.Kind{trace.Fetched, trace.Committed, trace.Killed, trace.Started} {
+		isDrawn := func(e trace.Event) bool {
+			return e.Kind == kind && strings.Contains(string(read("r.html")), html.EscapeString(e.Text))
+		}
+		if !slices.ContainsFunc(result.Cell(&result.Findings[0]).Events, isDrawn) {
+			t.Errorf("the page draws no event of the kind %s", kind)
 		}
 	}
 }

@@ -16,7 +16,9 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/cell"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
+	"github.com/fencepostmq/fencepost/internal/sweep/faults"
+	"github.com/fencepostmq/fencepost/internal/sweep/judge/cause"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
 	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
@@ -38,43 +40,38 @@ func TestSweepNotes(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { cache.Close() })
-	args := slices.Concat([]string{"sweep", "--verbose", "--only", "tombstone", "--topic", "audit", "--topic", "orders.DLT", "--teardown", "echo no server; exit 7", "--forbid", "blocked", "--may-connect", cache.Addr().String()},
-		flagsOf(t, "noisy"), service(t, "noisy", ""))
-	p := commandtest.Start(t, []string{"CACHE=" + cache.Addr().String()}, "", commandtest.Path(t), args...)
-	if code := p.Wait(t); code != 1 {
-		t.Errorf("exit code %d, want 1 for the forbidden block", code)
+	flags := []string{"--only", "tombstone", "--topic", "audit", "--topic", "orders.DLT", "--teardown", "echo no server; exit 7", "--forbid", "blocked", "--may-connect", cache.Addr().String()}
+	code, r, texts := sweepWithReports(t, []string{"CACHE=" + cache.Addr().String()}, slices.Concat(flags, flagsOf(t, "noisy"), service(t, "noisy", ""))...)
+	if code != 1 || !strings.Contains(texts["standard output"], "FAILED") || r.Broken != 1 || r.Seed != 42 || len(r.Tried) != 1 {
+		t.Errorf("exit code %d; %d cells break with the seed %d, and tried are %q", code, r.Broken, r.Seed, r.Tried)
 	}
-	wanted := []string{
-		"FAILED", "tried      bad input\n", "to try them, leave out --only", "CreateTopics v0 is not served", `asks for topic "refunds", which does not exist`,
-		`topic "audit" stays empty`, "a record without a value blocks its partition", "--teardown ended with exit code 7: no server", "\n1 of 1 cells break (seed 42)\n",
-	}
-	if runtime.GOOS == "linux" {
-		wanted = append(wanted, cache.Addr().String()+", to which it connects (use --dependency)")
-	}
-	for _, want := range wanted {
-		if !strings.Contains(p.Stdout.String(), want) {
-			t.Errorf("the report does not have %q", want)
-		}
+	wantCellsWith(t, r, 1, problem{outcome: cell.Blocked, forbiddenBy: "blocked"})
+	wantNote(t, r, note.Unserved, "CreateTopics")
+	wantNote(t, r, note.UnknownTopic, "refunds")
+	wantNote(t, r, note.EmptyTopic, "audit")
+	wantNote(t, r, note.Teardown, "7", "no server")
+	if runtime.GOOS == "linux" && !hasUntried(r, cache.Addr().String(), "--dependency") {
+		t.Errorf("not tried are %v, want the cache", r.NotTried)
 	}
 }
 
 // TestServiceBehindDaemon has a service that is no child of its command.
 func TestServiceBehindDaemon(t *testing.T) {
 	t.Parallel()
-	sweep := func(t *testing.T, flags ...string) (int, *commandtest.Process) {
-		return commandtest.Run(t, slices.Concat([]string{"sweep"}, startDaemon(t), flags, flagsOf(t, "client"), service(t, "client", "commits-first"))...)
-	}
 	t.Run("a kill that misses is an error", func(t *testing.T) {
 		t.Parallel()
-		if code, p := sweep(t, "--only", "offset_commit/*/kill"); code != 2 || !strings.Contains(p.Stderr.String(), `goes on reading "orders"`) {
+		flags := append(startDaemon(t), "--only", "offset_commit/*/kill")
+		code, p := commandtest.Run(t, slices.Concat([]string{"sweep"}, flags, flagsOf(t, "client"), service(t, "client", "commits-first"))...)
+		if code != 2 || !strings.Contains(p.Stderr.String(), `goes on reading "orders"`) {
 			t.Errorf("exit code %d", code)
 		}
 	})
 	t.Run("signals reach it", func(t *testing.T) {
 		t.Parallel()
-		code, p := sweep(t, "--only", "offset_commit/after/kill", "--only", "ahead", "--signal", "kill -s {signal} $(cat {dir}/pid-{instance})")
-		if code != 1 || !strings.Contains(p.Stdout.String(), "committed before the effect was stored") || !strings.Contains(p.Stdout.String(), "2 of 2 cells break") {
-			t.Errorf("exit code %d", code)
+		flags := append(startDaemon(t), "--only", "offset_commit/after/kill", "--only", "ahead", "--signal", "kill -s {signal} $(cat {dir}/pid-{instance})")
+		r := sweepService(t, nil, "client", "commits-first", flags...)
+		if wantFinding(t, r, problem{outcome: cell.Lost, mistake: cause.CommitsEarly}); r.Broken != 2 || len(r.Cells) != 2 {
+			t.Errorf("%d of %d cells break, want 2 of 2", r.Broken, len(r.Cells))
 		}
 	})
 }
@@ -101,17 +98,16 @@ func TestServiceAddress(t *testing.T) {
 				t.Fatal(err)
 			}
 			line := fmt.Sprintf("%s; KAFKA_BOOTSTRAP_SERVERS=$ADDRESS exec %s ledger {dir}", c.address, service(t, "", "")[1])
-			args := slices.Concat([]string{"sweep", "--only", "backlog"}, c.flags, flagsOf(t, "ledger"), []string{"--", "sh", "-c", line})
-			p := commandtest.Start(t, []string{"TMPDIR=" + temp}, "", commandtest.Path(t), args...)
-			if code := p.Wait(t); code != 0 || !strings.Contains(p.Stdout.String(), "0 of 1 cells break") {
-				t.Errorf("exit code %d", code)
+			flags := slices.Concat([]string{"--only", "backlog"}, c.flags, flagsOf(t, "ledger"))
+			if r := sweepCommand(t, []string{"TMPDIR=" + temp}, flags, []string{"--", "sh", "-c", line}); !r.Passed() || len(r.Cells) != 1 {
+				t.Errorf("%d of %d cells break, want 0 of 1", r.Broken, len(r.Cells))
 			}
 		})
 	}
 	t.Run("Spring's variable is set", func(t *testing.T) {
 		t.Parallel()
 		p := commandtest.Start(t, []string{"SPRING_KAFKA_BOOTSTRAP_SERVERS=127.0.0.1:1"}, "", commandtest.Path(t), "--records", "0", "--", "sh", "-c", "echo $SPRING_KAFKA_BOOTSTRAP_SERVERS")
-		if p.Wait(t); p.Stdout.String() != "127.0.0.1:1\n" || !strings.Contains(p.Stderr.String(), "SPRING_KAFKA_BOOTSTRAP_SERVERS is set and is kept") {
+		if p.Wait(t); p.Stdout.String() != "127.0.0.1:1\n" || !(data{"SPRING_KAFKA_BOOTSTRAP_SERVERS", "127.0.0.1:1"}).in(p.Stderr.String()) {
 			t.Error("the variable is not kept, or there is no warning")
 		}
 	})
@@ -123,7 +119,8 @@ func TestSecondInstance(t *testing.T) {
 	t.Run("it cannot start", func(t *testing.T) {
 		t.Parallel()
 		r := sweepService(t, nil, "inbox", "one-port", "--only", "fetch/after/pause")
-		if c := r.Cells[0]; c.Outcome != cell.NotReached || !strings.Contains(c.Note, "{port:NAME}") || !slices.Contains(r.NotTried, trial.Untried{What: "a pause while a second instance takes over", Why: "not reached"}) {
+		c := r.Cells[0]
+		if _, pause := faults.TextsOf(c.Cell); c.Outcome != cell.NotReached || !strings.Contains(c.Note, "{port:NAME}") || !hasUntried(r, pause) {
 			t.Errorf("%s with the note %q; not tried: %v", c.Outcome, c.Note, r.NotTried)
 		}
 	})
@@ -176,12 +173,13 @@ func TestFailedSweep(t *testing.T) {
 		t.Parallel()
 		service(t, "", "")
 		html := commandtest.WriteFile(t, "report.html", "old")
-		p := commandtest.Start(t, nil, "", commandtest.Path(t), append(flags(html), print+"exec sleep 60")...)
-		p.Find(t, &p.Stderr, "still waiting: .*it has not connected")
+		report, read := jsonReport(t)
+		p := commandtest.Start(t, nil, "", commandtest.Path(t), append(slices.Insert(flags(html), 1, report), print+"exec sleep 60")...)
+		p.Find(t, &p.Stderr, `.+\n.+\n`) // the second line of progress says that the sweep still waits
 		if _, err := os.Stat(html); err == nil {
 			t.Error("the old report is still there")
 		}
-		if code := p.Signal(t, syscall.SIGINT); code != 1 || !strings.Contains(p.Stderr.String(), want) || !strings.Contains(readFile(t, html), "was interrupted") {
+		if code := p.Signal(t, syscall.SIGINT); code != 1 || !strings.Contains(p.Stderr.String(), want) || !read().Interrupted || strings.Contains(readFile(t, html), "PASSED") {
 			t.Errorf("exit code %d", code)
 		}
 	})
@@ -224,8 +222,10 @@ func TestFaultsLeaveTime(t *testing.T) {
 	if code != 0 {
 		t.Errorf("exit code %d", code)
 	}
-	code, p := commandtest.Run(t, "sweep", "--only", "produce/before/drop/first", "--timeout", "8s", "--", "sh", "-c", "echo 1 | "+commandtest.Kcat(t)+" -P -b $KAFKA_BOOTSTRAP_SERVERS -t out")
-	if out := p.Stdout.String(); code != 1 || !strings.Contains(out, "hung") || strings.Contains(out, "missing") {
-		t.Errorf("exit code %d; want a program that hangs, and no missing record", code)
+	send = "echo 1 | " + commandtest.Kcat(t) + " -P -b $KAFKA_BOOTSTRAP_SERVERS -t out"
+	r := sweepCommand(t, nil, []string{"--only", "produce/before/drop/first", "--timeout", "8s"}, []string{"--", "sh", "-c", send})
+	wantCells(t, r, 1, cell.Hung)
+	if c := r.Cells[0]; !c.Breaks || len(c.Problems) != 1 || c.Problems[0].Verdict != "" {
+		t.Errorf("want a program that hangs, and no missing record: %+v", c.Problems)
 	}
 }

@@ -3,6 +3,7 @@
 package sweep_test
 
 import (
+	"encoding/json"
 	"fmt"
 	"maps"
 	"os"
@@ -14,11 +15,13 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/judge/cause"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trace"
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
 	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
 	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
+	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/fencepostmq/fencepost/kafkatest"
 )
 
@@ -80,8 +83,10 @@ func sweepService(t *testing.T, env []string, design, bug string, flags ...strin
 	p := commandtest.Start(t, env, "", commandtest.Path(t), args...)
 	code := p.Wait(t)
 	r = readReport(t, p.Stdout.String(), code)
-	if lines := strings.Count(p.Stderr.String(), "\n["); lines != len(r.Cells) {
-		t.Errorf("standard error has %d lines for %d cells", lines, len(r.Cells))
+	for _, c := range r.Cells {
+		if !strings.Contains(p.Stderr.String(), c.Name()) {
+			t.Errorf("standard error has no line for %s", c.Name())
+		}
 	}
 	return r
 }
@@ -103,7 +108,7 @@ func TestWrongAndRightService(t *testing.T) {
 		return sweepCommand(t, nil, append(flagsOf(t, "ledger"), "--only", "offset_commit/*/kill/first"), serviceInAnyTier(t, "ledger", bug))
 	}
 	t.Run("wrong", func(t *testing.T) {
-		wantFinding(t, sweep(t, "commits-first"), cell.Lost, "o-01", "only after the effect is stored")
+		wantFinding(t, sweep(t, "commits-first"), problem{outcome: cell.Lost, mistake: cause.CommitsEarly, name: "o-01"})
 	})
 	t.Run("right", func(t *testing.T) {
 		r := sweep(t, "")
@@ -125,48 +130,50 @@ func TestServiceBugs(t *testing.T) {
 		design, bug, cell string
 		flags             []string
 		outcome           cell.Outcome
-		record, advice    string
+		mistake           cause.Mistake
+		record            string
+		advice            string // a flag or a setting that it names
 	}{
-		{"ledger", "commits-first", "offset_commit/after/kill/first", nil, cell.Lost, "o-01", "only after the effect is stored"},
-		{"ledger", "filters-and-commits-first", "offset_commit/after/kill/first", nil, cell.Lost, "o-03", "only after the effect is stored"},
-		{"relay", "forgets-audit", "produce/before/fatal/first-in-audit", nil, cell.Lost, "o-01", "do not commit past a failure"},
-		{"ledger", "not-idempotent", "offset_commit/before/kill/first", nil, cell.Duplicated, "o-01", "make the effect idempotent"},
-		{"ledger", "pool", "fetch/after/kill/first", nil, cell.Lost, "o-04", "only after the effect is stored"},
-		{"position", "stores-first", "fetch/after/kill/first", nil, cell.Lost, "o-04", "before the work is done"},
-		{"position", "ignores-errors", "produce/before/fatal/first", []string{"--wait", "1s"}, cell.Lost, "o-01", "wait for the result of each send"},
-		{"relay", "does-not-wait", "produce/before/kill/first", nil, cell.Lost, "o-01", "only after the output is acknowledged"},
-		{"relay", "", "produce/after/kill/first", nil, cell.Duplicated, "o-01", "--expect at-least-once"},
-		{"outbox", "marks-first", "produce/before/kill/first", nil, cell.Lost, "o-01", "mark work as done only after"},
-		{"txn", "output-outside", "txn_offset_commit/before/kill/first", nil, cell.Duplicated, "o-01", "in the transaction"},
-		{"txn", "output-outside", "txn_offset_commit/after/kill/first", nil, cell.Duplicated, "o-01", "in the transaction"},
-		{"txn", "output-outside", "end_txn/before/kill/first", nil, cell.Duplicated, "o-01", "in the transaction"},
-		{"txn", "offsets-outside", "end_txn/after/kill/first", nil, cell.Duplicated, "o-01", "in the transaction"},
-		{"queue", "pool", "share_acknowledge/after/kill/first", nil, cell.Lost, "o-01", "only after its work is done"},
-		{"queue", "rejects-retries", "share_acknowledge/before/kill/first", nil, cell.Lost, "o-04", "reject only"},
-		{"totals", "forgets", "produce/before/kill/first", nil, cell.Lost, "bob", "only after the work of their records is stored"},
+		{"ledger", "commits-first", "offset_commit/after/kill/first", nil, cell.Lost, cause.CommitsEarly, "o-01", ""},
+		{"ledger", "filters-and-commits-first", "offset_commit/after/kill/first", nil, cell.Lost, cause.CommitsEarly, "o-03", ""},
+		{"relay", "forgets-audit", "produce/before/fatal/first-in-audit", nil, cell.Lost, cause.CommitsPastFailure, "o-01", ""},
+		{"ledger", "not-idempotent", "offset_commit/before/kill/first", nil, cell.Duplicated, cause.RepeatsWork, "o-01", ""},
+		{"ledger", "pool", "fetch/after/kill/first", nil, cell.Lost, cause.CommitsEarly, "o-04", ""},
+		{"position", "stores-first", "fetch/after/kill/first", nil, cell.Lost, cause.CommitsEarly, "o-04", ""},
+		{"position", "ignores-errors", "produce/before/fatal/first", []string{"--wait", "1s"}, cell.Lost, cause.CommitsPastFailure, "o-01", ""},
+		{"relay", "does-not-wait", "produce/before/kill/first", nil, cell.Lost, cause.CommitsEarly, "o-01", ""},
+		{"relay", "", "produce/after/kill/first", nil, cell.Duplicated, cause.RepeatsWork, "o-01", "--expect at-least-once"},
+		{"outbox", "marks-first", "produce/before/kill/first", nil, cell.Lost, cause.RelayDrops, "o-01", ""},
+		{"txn", "output-outside", "txn_offset_commit/before/kill/first", nil, cell.Duplicated, cause.RepeatsWork, "o-01", ""},
+		{"txn", "output-outside", "txn_offset_commit/after/kill/first", nil, cell.Duplicated, cause.RepeatsWork, "o-01", ""},
+		{"txn", "output-outside", "end_txn/before/kill/first", nil, cell.Duplicated, cause.RepeatsWork, "o-01", ""},
+		{"txn", "offsets-outside", "end_txn/after/kill/first", nil, cell.Duplicated, cause.RepeatsWork, "o-01", ""},
+		{"queue", "pool", "share_acknowledge/after/kill/first", nil, cell.Lost, cause.CommitsEarly, "o-01", ""},
+		{"queue", "rejects-retries", "share_acknowledge/before/kill/first", nil, cell.Lost, cause.RejectsRecord, "o-04", ""},
+		{"totals", "forgets", "produce/before/kill/first", nil, cell.Lost, cause.ForgetsState, "bob", ""},
 
-		{"relay", "logs-errors", "produce/before/fatal/first", nil, cell.Lost, "o-01", "do not commit past a failure"},
-		{"txn", "no-rewind", "produce/before/fatal/first", nil, cell.Lost, "o-01", "seek back"},
-		{"relay", "resends", "produce/before/outage/first", nil, cell.Duplicated, "o-01", "leave retries to the producer"},
-		{"relay", "no-idempotence", "produce/after/disconnect/first", nil, cell.Duplicated, "o-01", "remove kgo.DisableIdempotentWrite"},
-		{"buffer", "keeps-revoked", "fetch/after/rebalance/first", nil, cell.Duplicated, "o-01", "when partitions are revoked"},
-		{"buffer", "no-shutdown-hook", "fetch/after/sigterm/first", nil, cell.Duplicated, "o-01", "on SIGTERM"},
-		{"ledger", "latest", "start/before/backlog/first", nil, cell.Lost, "o-01", "auto.offset.reset=earliest"},
-		{"ledger", "skips-failures", "input/before/disturb/first", disturb, cell.Lost, "o-05", "do not commit past a record"},
-		{"guarded", "no-idempotence", "produce/after/crash/first", oneInputOfThree, cell.Duplicated, "o-01", "remove kgo.DisableIdempotentWrite"},
-		{"relay", "no-idempotence", "produce/after/move/first", oneInputOfThree, cell.Duplicated, "o-01", "remove kgo.DisableIdempotentWrite"},
-		{"ledger", "reads-aborted", "input/before/aborted/first", nil, cell.Unexpected, "o-07", "read_committed"},
+		{"relay", "logs-errors", "produce/before/fatal/first", nil, cell.Lost, cause.CommitsPastFailure, "o-01", ""},
+		{"txn", "no-rewind", "produce/before/fatal/first", nil, cell.Lost, cause.CommitsPastFailure, "o-01", ""},
+		{"relay", "resends", "produce/before/outage/first", nil, cell.Duplicated, cause.Resends, "o-01", ""},
+		{"relay", "no-idempotence", "produce/after/disconnect/first", nil, cell.Duplicated, cause.Resends, "o-01", "kgo.DisableIdempotentWrite"},
+		{"buffer", "keeps-revoked", "fetch/after/rebalance/first", nil, cell.Duplicated, cause.RepeatsWork, "o-01", ""},
+		{"buffer", "no-shutdown-hook", "fetch/after/sigterm/first", nil, cell.Duplicated, cause.RepeatsWork, "o-01", "SIGTERM"},
+		{"ledger", "latest", "start/before/backlog/first", nil, cell.Lost, cause.BeginsLate, "o-01", "auto.offset.reset=earliest"},
+		{"ledger", "skips-failures", "input/before/disturb/first", disturb, cell.Lost, cause.CommitsPastFailure, "o-05", ""},
+		{"guarded", "no-idempotence", "produce/after/crash/first", oneInputOfThree, cell.Duplicated, cause.Resends, "o-01", "kgo.DisableIdempotentWrite"},
+		{"relay", "no-idempotence", "produce/after/move/first", oneInputOfThree, cell.Duplicated, cause.Resends, "o-01", "kgo.DisableIdempotentWrite"},
+		{"ledger", "reads-aborted", "input/before/aborted/first", nil, cell.Unexpected, cause.ReadsAborted, "o-07", "read_committed"},
 
-		{"inbox", "checks-first", "fetch/after/pause/first", nil, cell.Duplicated, "o-01", "a unique constraint"},
-		{"relay", "", "produce/before/pause/first", nil, cell.Duplicated, "o-01", "the group's generation in the transaction"},
-		{"cooperative", "forgets-late", "fetch/after/handover/first", twoPartitions, cell.Lost, "", "partitions that are revoked now"},
-		{"timer", "does-not-flush", "produce/before/overtaken/first", nil, cell.Lost, "o-01", "only after the output is acknowledged"},
-		{"ledger", "commits-first", "offset_commit/after/ahead/first", onePartition, cell.Lost, "o-02", "only after the effect is stored"}, // at o-01, --effects still fails
-		{"batch", "skips-the-rest", "input/before/tombstone/first", nil, cell.Lost, "o-02", "go on with the rest of the batch"},
-		{"batch", "skips-the-rest", "input/before/garbage/first", onePartition, cell.Lost, "o-11", "go on with the rest of the batch"},
-		{"token", "skips-without-token", "start/before/disturb/first", disturb, cell.Lost, "o-01", "do not commit past a record"},
-		{"forward", "retries-later", "produce/before/fatal/first", []string{"--ordered"}, cell.Reordered, "o-01", "hold the later records of its key back"},
-		{"reminder", "timers-in-memory", "offset_commit/after/kill/first", []string{"--wait", "5s"}, cell.Lost, "o-01", "only after the output is acknowledged"},
+		{"inbox", "checks-first", "fetch/after/pause/first", nil, cell.Duplicated, cause.RepeatsWork, "o-01", ""},
+		{"relay", "", "produce/before/pause/first", nil, cell.Duplicated, cause.RepeatsWork, "o-01", ""},
+		{"cooperative", "forgets-late", "fetch/after/handover/first", twoPartitions, cell.Lost, cause.CommitsEarly, "", ""},
+		{"timer", "does-not-flush", "produce/before/overtaken/first", nil, cell.Lost, cause.CommitsEarly, "o-01", ""},
+		{"ledger", "commits-first", "offset_commit/after/ahead/first", onePartition, cell.Lost, cause.CommitsEarly, "o-02", ""}, // at o-01, --effects still fails
+		{"batch", "skips-the-rest", "input/before/tombstone/first", nil, cell.Lost, cause.DropsBatch, "o-02", ""},
+		{"batch", "skips-the-rest", "input/before/garbage/first", onePartition, cell.Lost, cause.DropsBatch, "o-11", ""},
+		{"token", "skips-without-token", "start/before/disturb/first", disturb, cell.Lost, cause.CommitsPastFailure, "o-01", ""},
+		{"forward", "retries-later", "produce/before/fatal/first", []string{"--ordered"}, cell.Reordered, cause.Reorders, "o-01", ""},
+		{"reminder", "timers-in-memory", "offset_commit/after/kill/first", []string{"--wait", "5s"}, cell.Lost, cause.CommitsEarly, "o-01", ""},
 	} {
 		t.Run(c.design+" "+c.bug+" "+c.cell, func(t *testing.T) {
 			if c.design == "outbox" { // without input, the sweep waits for more than a minute before it calls a record lost
@@ -178,8 +185,8 @@ func TestServiceBugs(t *testing.T) {
 				t.Fatalf("%d cells and %d findings, want one of each", len(r.Cells), len(r.Findings))
 			}
 			f := r.Findings[0]
-			if f.Outcome != c.outcome || c.record != "" && !slices.Contains(f.Names, c.record) || !strings.Contains(f.Advice, c.advice) {
-				t.Errorf("%s %s\nto do: %s\nwant %s %s, and %q", f.Outcome, f.Text, f.Advice, c.outcome, c.record, c.advice)
+			if want := (problem{outcome: c.outcome, mistake: c.mistake, name: c.record}); !want.matchesFields(f.Problem) || !strings.Contains(f.Advice, c.advice) {
+				t.Errorf("%s\n%s\nto do: %s\nwant %+v, and %q", describeProblem(f.Problem), f.Text, f.Advice, want, c.advice)
 			}
 			if r.Cells[0].BrokeAgain == nil || !strings.HasPrefix(f.Repeat, "fencepost sweep --only "+c.cell+" --") {
 				t.Errorf("the cell did not run again, or the command to repeat it is %q", f.Repeat)
@@ -258,7 +265,7 @@ func TestServiceThatStalls(t *testing.T) {
 func TestServiceThatWaitsAtGap(t *testing.T) {
 	t.Parallel()
 	r := sweepService(t, nil, "tracker", "counts-offsets", "--only", "gaps")
-	if c := r.Cells[0]; c.Outcome != cell.Stalled || !c.Breaks || !strings.Contains(r.Findings[0].Advice, "do not wait for the next offset") {
+	if c := r.Cells[0]; c.Outcome != cell.Stalled || !c.Breaks || r.Findings[0].Advice == "" {
 		t.Errorf("%s, breaks is %v: %s", c.Outcome, c.Breaks, c.Report)
 	}
 }
@@ -266,7 +273,6 @@ func TestServiceThatWaitsAtGap(t *testing.T) {
 // TestAbortTransactions has services whose next process cannot end the transaction of a killed one, which stays open for a minute.
 func TestAbortTransactions(t *testing.T) {
 	t.Parallel()
-	const abort = "the sweep aborts transaction"
 	for _, c := range []struct {
 		name, bug string
 		flags     []string
@@ -280,7 +286,7 @@ func TestAbortTransactions(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
 			got := sweepService(t, nil, "txn", c.bug, append(c.flags, "--only", "produce/after/kill/first", "--timeout", "15s")...).Cells[0]
-			aborts := slices.ContainsFunc(got.Events, func(e trace.Event) bool { return strings.HasPrefix(e.Text, abort) })
+			aborts := slices.ContainsFunc(got.Events, func(e trace.Event) bool { return e.Kind == trace.Disturbed }) // nothing else disturbs this cell
 			if got.Outcome != c.want || aborts != c.aborts || strings.Contains(got.Note, "--abort-transactions") != (c.want == cell.Hung) {
 				t.Errorf("%s with the note %q; aborts is %v", got.Outcome, got.Note, aborts)
 			}
@@ -323,38 +329,72 @@ func TestServiceUpstream(t *testing.T) {
 			}
 			// A busy cluster may create a topic more slowly than the client retries, and the wrong service drops an order whose send fails.
 			topics := []string{"--topic", "orders-{run}:1", "--topic", "invoices-{run}:1"}
-			args := slices.Concat([]string{"sweep", "--input", "orders-{run}=" + ordersFile(t), "--only", "end_txn/*/kill/*"}, topics, upstream, service(t, "txn", bug))
-			p := commandtest.Start(t, []string{"SUFFIX=run"}, "", commandtest.Path(t), args...)
-			code, out := p.Wait(t), p.Stdout.String()
-			if code != broken || !strings.Contains(out, fmt.Sprintf("%d of 2 cells break", broken)) || broken > 0 && !strings.Contains(out, `orders-{run} "o-01"`) {
-				t.Errorf("exit code %d", code)
+			flags := slices.Concat([]string{"--input", "orders-{run}=" + ordersFile(t), "--only", "end_txn/*/kill/*"}, topics, upstream)
+			r := sweepCommand(t, []string{"SUFFIX=run"}, flags, service(t, "txn", bug))
+			if r.Broken != broken || len(r.Cells) != 2 || r.Question != nil {
+				t.Errorf("%d of %d cells break, want %d of 2", r.Broken, len(r.Cells), broken)
+			}
+			if broken > 0 {
+				wantFinding(t, r, problem{outcome: cell.Duplicated, name: "o-01", data: data{"orders-{run}"}})
 			}
 		})
 	}
 }
 
+// A singleReport has some fields of the JSON report of a single run.
+type singleReport struct {
+	Groups  []verdict.Group     `json:"groups"`
+	Program result.SingleResult `json:"program"`
+}
+
+// runOnce runs the command without a sweep. The report is empty after an error.
+func runOnce(t *testing.T, args ...string) (code int, r singleReport, stderr string) {
+	t.Helper()
+	file := filepath.Join(t.TempDir(), "r.json")
+	code, p := commandtest.Run(t, append([]string{"--report", file}, args...)...)
+	if code != 2 {
+		if err := json.Unmarshal([]byte(readFile(t, file)), &r); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return code, r, p.Stderr.String()
+}
+
+// hasEachOutput reports whether each of twelve records has its output, so that the run has needed no comparison.
+func hasEachOutput(r result.SingleResult) bool { return r.Whole && !r.Compared && r.Input == 12 }
+
 func TestKillInSingleRun(t *testing.T) {
 	t.Parallel()
+	isAsWithoutFaults := func(r result.SingleResult) bool { return r.Whole && r.Compared }
+	loses := func(record, sink string, mistake cause.Mistake) func(result.SingleResult) bool {
+		want := problem{outcome: cell.Lost, mistake: mistake, sink: sink, name: record}
+		return func(r result.SingleResult) bool { return slices.ContainsFunc(r.Problems, want.matchesFields) }
+	}
+	namesSkipped := func(r result.SingleResult) bool { return data{"2", "12", "o-01", "o-02"}.in(r.Note) }
 	for _, c := range []struct {
 		name, design, bug, rule string
 		code                    int
-		want                    string
+		holds                   func(result.SingleResult) bool // nil for an error
+		err                     string
 	}{
-		{"a right service", "txn", "", "kill after end_txn", 0, "each input record has its output (12)"},
-		{"a right service that only consumes", "ledger", "", "kill after offset_commit nth=2", 0, "the outputs are as without faults"},
-		{"a lost effect", "ledger", "commits-first", "kill after offset_commit nth=2", 1, `lost  orders "o-02" (line 2): committed before the effect was stored`},
-		{"a loss in one of two topics", "relay", "forgets-audit", "error INVALID_RECORD before produce topic=audit nth=2", 1, `lost  orders "o-02" (line 2): not in "audit"`},
-		{"a consumer that begins at the end", "ledger", "latest", "kill after offset_commit", 2, "use --service"},
-		{"a share group that begins at the end", "queue", "", "kill after share_acknowledge", 2, "share.auto.offset.reset=earliest"},
-		{"records without an output", "ledger", "filters-and-commits-first", "kill after end_txn", 1, `no output names 2 of the 12 input records: orders "o-01" (line 1), "o-02" (line 2)`},
-		{"a pause", "ledger", "", "pause 2s after fetch", 0, "each input record has its output (12)"},
-		{"a lost output", "relay", "logs-errors", "error INVALID_RECORD before produce nth=3", 1, `lost  orders "o-03"`},
+		{"a right service", "txn", "", "kill after end_txn", 0, hasEachOutput, ""},
+		{"a right service that only consumes", "ledger", "", "kill after offset_commit nth=2", 0, isAsWithoutFaults, ""},
+		{"a lost effect", "ledger", "commits-first", "kill after offset_commit nth=2", 1, loses("o-02", "effects", cause.CommitsEarly), ""},
+		{"a loss in one of two topics", "relay", "forgets-audit", "error INVALID_RECORD before produce topic=audit nth=2", 1, loses("o-02", "audit", cause.CommitsPastFailure), ""},
+		{"a consumer that begins at the end", "ledger", "latest", "kill after offset_commit", 2, nil, "use --service"},
+		{"a share group that begins at the end", "queue", "", "kill after share_acknowledge", 2, nil, "share.auto.offset.reset=earliest"},
+		{"records without an output", "ledger", "filters-and-commits-first", "kill after end_txn", 1, namesSkipped, ""},
+		{"a pause", "ledger", "", "pause 2s after fetch", 0, hasEachOutput, ""},
+		{"a lost output", "relay", "logs-errors", "error INVALID_RECORD before produce nth=3", 1, loses("o-03", "invoices", cause.CommitsPastFailure), ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
-			code, p := commandtest.Run(t, slices.Concat(flagsOf(t, c.design), []string{"--fault", c.rule}, service(t, c.design, c.bug))...)
-			if code != c.code || !strings.Contains(p.Stderr.String(), c.want) {
-				t.Errorf("exit code %d, want %d and %q", code, c.code, c.want)
+			code, r, stderr := runOnce(t, slices.Concat(flagsOf(t, c.design), []string{"--fault", c.rule}, service(t, c.design, c.bug))...)
+			if code != c.code || !strings.Contains(stderr, c.err) {
+				t.Errorf("exit code %d, want %d and the error %q", code, c.code, c.err)
+			}
+			if c.holds != nil && !c.holds(r.Program) {
+				t.Errorf("got %+v", r.Program)
 			}
 		})
 	}
@@ -363,20 +403,19 @@ func TestKillInSingleRun(t *testing.T) {
 // TestSingleRunInput wants all input to be there for a program that reads to the end, and to arrive later with --service.
 func TestSingleRunInput(t *testing.T) {
 	t.Parallel()
-	const whole = "each input record has its output (12)"
 	t.Run("a program that ends", func(t *testing.T) {
 		t.Parallel()
 		copyTopic := fmt.Sprintf("%[1]s -C -b {brokers} -t orders -e -q | %[1]s -P -b {brokers} -t out", commandtest.Kcat(t))
-		code, p := commandtest.Run(t, "--input", "orders="+ordersFile(t), "--", "sh", "-c", copyTopic)
-		if code != 0 || !strings.Contains(p.Stderr.String(), whole) {
-			t.Errorf("exit code %d", code)
+		code, r, _ := runOnce(t, "--input", "orders="+ordersFile(t), "--", "sh", "-c", copyTopic)
+		if code != 0 || !hasEachOutput(r.Program) {
+			t.Errorf("exit code %d with %+v", code, r.Program)
 		}
 	})
 	t.Run("a service that begins at the end", func(t *testing.T) {
 		t.Parallel()
-		code, p := commandtest.Run(t, slices.Concat(flagsOf(t, "ledger"), []string{"--service"}, service(t, "ledger", "latest"))...)
-		if code != 0 || !strings.Contains(p.Stderr.String(), whole) {
-			t.Errorf("exit code %d", code)
+		code, r, _ := runOnce(t, slices.Concat(flagsOf(t, "ledger"), []string{"--service"}, service(t, "ledger", "latest"))...)
+		if code != 0 || !hasEachOutput(r.Program) {
+			t.Errorf("exit code %d with %+v", code, r.Program)
 		}
 	})
 }

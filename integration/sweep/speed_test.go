@@ -27,10 +27,10 @@ func TestCheaperStarts(t *testing.T) {
 		"--plain-starts":                 {flags: []string{"--plain-starts"}, level: "4"},
 		"the user's variable":            {flags: []string{"--env", "JAVA_TOOL_OPTIONS=-XX:TieredStopAtLevel=2"}, level: "2", archive: `\S+\.jsa`},
 		"the user's options":             {java: "-XX:TieredStopAtLevel=3 -XX:+UseParallelGC", level: "3", archive: `\S+\.jsa`},
-		"a JVM that rejects an option":   {then: `case $JAVA_TOOL_OPTIONS in *AtExit*) rm -f "${JAVA_TOOL_OPTIONS##*=}"; exit 1; esac`, level: "1", says: "begins again"},
-		"a JVM that rejects the archive": {then: `case $JAVA_TOOL_OPTIONS in *SharedArchiveFile*) exit 1; esac`, level: "1", says: "without a class archive; --plain-starts"},
-		"a JVM whose output is hidden":   {java: "2>/dev/null", then: `case $JAVA_TOOL_OPTIONS in *AtExit*) rm -f "${JAVA_TOOL_OPTIONS##*=}"; exit 1; esac`, level: "1", says: "begins again"},
-		"a script that fails with any":   {then: `test -z "$JAVA_TOOL_OPTIONS"`, level: "4", says: "without its own options in JAVA_TOOL_OPTIONS"},
+		"a JVM that rejects an option":   {then: `case $JAVA_TOOL_OPTIONS in *AtExit*) rm -f "${JAVA_TOOL_OPTIONS##*=}"; exit 1; esac`, level: "1", says: "--plain-starts"},
+		"a JVM that rejects the archive": {then: `case $JAVA_TOOL_OPTIONS in *SharedArchiveFile*) exit 1; esac`, level: "1", says: "--plain-starts"},
+		"a JVM whose output is hidden":   {java: "2>/dev/null", then: `case $JAVA_TOOL_OPTIONS in *AtExit*) rm -f "${JAVA_TOOL_OPTIONS##*=}"; exit 1; esac`, level: "1", says: "--plain-starts"},
+		"a script that fails with any":   {then: `test -z "$JAVA_TOOL_OPTIONS"`, level: "4", says: "JAVA_TOOL_OPTIONS"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -3,11 +3,12 @@
 package sweep_test
 
 import (
-	"slices"
 	"strings"
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency/database"
+	"github.com/fencepostmq/fencepost/internal/sweep/judge/cause"
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
 	"github.com/fencepostmq/fencepost/internal/testkit/servertest"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
@@ -21,19 +22,6 @@ func sweepRelay(t *testing.T, url, design, bug string, flags ...string) result.R
 		"--requests", "../testdata/orders.http", "--env", "PORT={port:web}", "--topic", "orders", "--dependency", "DATABASE_URL=" + url,
 		"--process", "api=" + line("api-alone", ""), "--process", "relay=" + line(design, bug),
 	})
-}
-
-// wantCells fails unless a sweep has some cells, all with one outcome, and each has the words in its report.
-func wantCells(t *testing.T, r result.Result, n int, outcome cell.Outcome, words ...string) {
-	t.Helper()
-	if len(r.Cells) != n {
-		t.Errorf("%d cells, want %d", len(r.Cells), n)
-	}
-	for _, c := range r.Cells {
-		if c.Outcome != outcome || slices.ContainsFunc(words, func(w string) bool { return !strings.Contains(c.Report, w) }) {
-			t.Errorf("%s is %s, want %s with %q:\n%s", c.Name(), c.Outcome, outcome, words, c.Report)
-		}
-	}
 }
 
 // TestApplicationWithLog has a relay that reads PostgreSQL's log, on a server with one free slot.
@@ -56,10 +44,10 @@ func TestApplicationWithLog(t *testing.T) {
 		}
 	})
 	t.Run("skips an error", func(t *testing.T) {
-		wantFinding(t, sweepRelay(t, url, "api-log", "ignores-error", "--only", "relay:fatal"), cell.Lost, "confirm a position in the log only after")
+		wantFinding(t, sweepRelay(t, url, "api-log", "ignores-error", "--only", "relay:fatal"), problem{outcome: cell.Lost, mistake: cause.RelayDrops, data: data{"slot"}})
 	})
 	t.Run("temporary slot", func(t *testing.T) {
-		wantFinding(t, sweepRelay(t, url, "api-log", "temporary-slot", "--only", "relay:cut"), cell.Lost, "replication stream", "with the same slot")
+		wantFinding(t, sweepRelay(t, url, "api-log", "temporary-slot", "--only", "relay:cut"), problem{outcome: cell.Lost, mistake: cause.RelayDrops, data: data{"slot"}})
 	})
 }
 
@@ -84,11 +72,11 @@ func testApplicationWithLeases(t *testing.T, server sqlServer) {
 	})
 	t.Run("keeps its claims", func(t *testing.T) {
 		tier.Need(t, tier.Full)
-		wantCells(t, sweep(t, "keeps-claims", ""), 1, cell.Lost, "the sweep had moved outbox.locked back")
+		wantCellsWith(t, sweep(t, "keeps-claims", ""), 1, problem{outcome: cell.Lost, mistake: cause.RelayDrops, data: data{"outbox.locked"}})
 	})
 	t.Run("claims without a time", func(t *testing.T) {
 		tier.Need(t, tier.Full)
-		wantFinding(t, sweep(t, "claims-without-time", ""), cell.Lost, "is still claimed by a relay that has died")
+		wantFinding(t, sweep(t, "claims-without-time", ""), problem{outcome: cell.Lost, mistake: cause.RelayDrops, data: data{"outbox", "FOR UPDATE SKIP LOCKED"}})
 	})
 	t.Run("a trigger sets the time", func(t *testing.T) {
 		tier.Need(t, tier.Full)
@@ -97,7 +85,7 @@ func testApplicationWithLeases(t *testing.T, server sqlServer) {
 		}
 		const trigger = `CREATE FUNCTION stamp() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN NEW.locked = greatest(NEW.locked, OLD.locked); RETURN NEW; END';
 			CREATE TRIGGER stamp BEFORE UPDATE ON outbox FOR EACH ROW EXECUTE FUNCTION stamp()`
-		wantCells(t, sweep(t, "", trigger), 1, cell.Undecided, "a lease in outbox.locked", "a trigger overwrites it")
+		wantCellsWith(t, sweep(t, "", trigger), 1, problem{outcome: cell.Undecided, data: data{"outbox.locked", database.ErrOverwritten.Error()}})
 	})
 }
 
@@ -108,19 +96,18 @@ func TestDependencyOwnState(t *testing.T) {
 	server := postgres.Get(t)
 	for _, c := range []struct {
 		design, bug, cell string
-		outcome           cell.Outcome
-		words             []string
+		want              problem
 	}{
-		{"loader", "", "tombstone", cell.Blocked, nil},
-		{"loader", "skips-after-restart", "tombstone", cell.Lost, []string{`"o-01"`}},
-		{"loader", "lists-its-loads", "fetch/after/sigterm", cell.Undecided, []string{"its rows name no input record", "--ignore loads"}},
-		{"sql-expiry", "", "offset_commit/after/kill", cell.Undecided, []string{"deletes from that table", "--ignore inbox"}},
-		{"sql-expiry", "deletes-the-ledger", "offset_commit/after/kill", cell.Lost, nil},
+		{"loader", "", "tombstone", problem{outcome: cell.Blocked}},
+		{"loader", "skips-after-restart", "tombstone", problem{outcome: cell.Lost, name: "o-01"}},
+		{"loader", "lists-its-loads", "fetch/after/sigterm", problem{outcome: cell.Undecided, sink: "loads", data: data{"--ignore loads"}}},
+		{"sql-expiry", "", "offset_commit/after/kill", problem{outcome: cell.Undecided, sink: "inbox", data: data{"--ignore inbox"}}},
+		{"sql-expiry", "deletes-the-ledger", "offset_commit/after/kill", problem{outcome: cell.Lost}},
 	} {
 		t.Run(c.design+"/"+c.bug+"/"+c.cell, func(t *testing.T) {
 			t.Parallel()
 			flags := []string{"--input", "orders=" + ordersFile(t), "--dependency", "DATABASE_URL=" + newDatabase(t, server, "schema.sql", "loader.sql"), "--only", c.cell}
-			wantCells(t, sweepCommand(t, nil, flags, service(t, c.design, c.bug)), 1, c.outcome, c.words...)
+			wantCellsWith(t, sweepCommand(t, nil, flags, service(t, c.design, c.bug)), 1, c.want)
 		})
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/judge/cause"
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
 )
 
@@ -15,7 +16,7 @@ func TestTransactionTimeout(t *testing.T) {
 	t.Run("it reads on", func(t *testing.T) {
 		t.Parallel()
 		r := sweepService(t, nil, "txn-renews", "reads-on", "--only", fault, "--quick")
-		wantCells(t, r, 2, cell.Lost, "o-01", "committed by a later transaction without being read again", "seek back to the committed offsets, or exit")
+		wantCellsWith(t, r, 2, problem{outcome: cell.Lost, mistake: cause.IgnoresFencing, name: "o-01"})
 		wantState(t, r, result.Failed)
 	})
 	for name, design := range map[string]string{"it seeks back": "txn-renews", "it leaves that to its client, or exits": "txn"} {

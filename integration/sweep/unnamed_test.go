@@ -13,8 +13,8 @@ import (
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
 
-// wantQuestion fails unless a sweep asks only about some unnamed outputs, and its findings have some words.
-func wantQuestion(t *testing.T, r result.Result, want result.Question, words ...string) {
+// wantQuestion fails unless a sweep asks only about some unnamed outputs, and its findings have the data.
+func wantQuestion(t *testing.T, r result.Result, want result.Question, names ...string) {
 	t.Helper()
 	var findings strings.Builder
 	for _, f := range r.Findings {
@@ -24,10 +24,8 @@ func wantQuestion(t *testing.T, r result.Result, want result.Question, words ...
 	if q == nil || !slices.Equal(q.IfRight(), want.IfRight()) || !slices.Equal(q.IfBug(), want.IfBug()) {
 		t.Errorf("the sweep is %s with the error %q; the question is %+v, want %+v\n%s", r.State(), r.Error, q, want, &findings)
 	}
-	for _, w := range words {
-		if !strings.Contains(findings.String(), w) {
-			t.Errorf("the findings lack %q:\n%s", w, &findings)
-		}
+	if !data(names).in(findings.String()) {
+		t.Errorf("the findings lack some of %q:\n%s", names, &findings)
 	}
 }
 
@@ -46,7 +44,7 @@ func TestDependencyRoutes(t *testing.T) {
 	aboutScore := result.Question{Ignore: []string{score}, Calls: []string{score, charges}} // --calls must not leave the charges out
 	t.Run("a repeated query, and a charge with a key", func(t *testing.T) {
 		r := sweep(t, "")
-		wantQuestion(t, r, aboutScore, `value.customer "cem"`)
+		wantQuestion(t, r, aboutScore, "value.customer", "cem")
 		if !slices.Equal(r.WithoutID, []string{"(calls) POST /metrics"}) {
 			t.Errorf("the routes without an id are %q", r.WithoutID)
 		}
@@ -60,7 +58,7 @@ func TestDependencyRoutes(t *testing.T) {
 	})
 	t.Run("the answer that it is a bug", func(t *testing.T) {
 		tier.Need(t, tier.Full)
-		wantFinding(t, sweep(t, "no-key", "--calls="+charges), cell.Duplicated, "o-02")
+		wantFinding(t, sweep(t, "no-key", "--calls="+charges), problem{outcome: cell.Duplicated, name: "o-02"})
 	})
 	t.Run("with --effects only --calls names routes", func(t *testing.T) {
 		tier.Need(t, tier.Full)
