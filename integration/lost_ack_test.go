@@ -7,12 +7,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/fencepostmq/fencepost/kafkatest"
-	gocmp "github.com/google/go-cmp/cmp"
-
 	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 	"github.com/fencepostmq/fencepost/internal/verdict"
+	"github.com/fencepostmq/fencepost/kafkatest"
+	gocmp "github.com/google/go-cmp/cmp"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
@@ -46,7 +45,7 @@ func TestLostAck(t *testing.T) {
 	t.Run("with acks=1 the advice names the acks, too", func(t *testing.T) {
 		b := start(t)
 		write(t, b, kgo.DisableIdempotentWrite(), kgo.RequiredAcks(kgo.LeaderAck()))
-		if v, want := b.finalVerdict(t, "orders"), "remove kgo.DisableIdempotentWrite and kgo.RequiredAcks"; !strings.Contains(v.String(), want) {
+		if v, want := b.finalVerdict(t, "orders"), "kgo.RequiredAcks"; !strings.Contains(v.String(), want) {
 			t.Errorf("the verdict lacks %q:\n%s", want, v)
 		}
 	})

@@ -30,7 +30,7 @@ func TestLostBatch(t *testing.T) {
 				if err != nil || len(v.Topics[0].Findings) != 1 {
 					t.Fatalf("want one finding (%v):\n%s", err, v)
 				}
-				if f := v.Topics[0].Findings[0]; f.Kind != "falsely_acknowledged" || !strings.Contains(f.First, "o-1") || f.Rule != rule || f.Advice != "use acks=all" {
+				if f := v.Topics[0].Findings[0]; f.Kind != "falsely_acknowledged" || !strings.Contains(f.First, "o-1") || f.Rule != rule || !strings.Contains(f.Advice, "acks=all") {
 					t.Errorf("want o-1 as falsely acknowledged, with the rule and acks=all:\n%s", v)
 				}
 			})

@@ -4,12 +4,15 @@ import (
 	"encoding/json"
 	"net/http"
 	"os/exec"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
+	"github.com/fencepostmq/fencepost/internal/verdict"
+	"github.com/fencepostmq/fencepost/internal/web"
 	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
@@ -44,12 +47,13 @@ func TestVerdictStrict(t *testing.T) {
 				}
 				client.Close()
 			}
-			if ok, text := b.finalOverHTTP(t, tt.query); ok != tt.want {
-				t.Errorf("ok is %v: %s", ok, text)
+			if v := b.finalOverHTTP(t, tt.query); v.OK != tt.want {
+				t.Errorf("ok is %v: %s", v.OK, v.Text)
 			}
 			if tt.options == nil && tt.scenario == "" && tt.query == "" && tier.Runs(tier.EndToEnd) {
-				out, err := exec.Command(commandtest.Path(t), "verdict", "--strict", "--http", b.HTTPAddr()).CombinedOutput()
-				if err == nil || !strings.Contains(string(out), "orders fails the strict check") {
+				out, err := exec.Command(commandtest.Path(t), "verdict", "--strict", "--output", "json", "--http", b.HTTPAddr()).Output()
+				var v web.Verdict
+				if err == nil || json.Unmarshal(out, &v) != nil || v.State != verdict.NotExactlyOnce || len(v.Topics[0].Findings) > 0 {
 					t.Errorf("fencepost verdict --strict: %v, %s", err, out)
 				}
 			}
@@ -57,21 +61,17 @@ func TestVerdictStrict(t *testing.T) {
 	}
 }
 
-func (b *testBroker) finalOverHTTP(t *testing.T, query string) (ok bool, text string) {
+func (b *testBroker) finalOverHTTP(t *testing.T, query string) (v web.Verdict) {
 	t.Helper()
 	resp, err := http.Get("http://" + b.HTTPAddr() + "/verdict?final=true" + query)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer resp.Body.Close()
-	var v struct {
-		OK   bool
-		Text string
-	}
 	if err := json.NewDecoder(resp.Body).Decode(&v); err != nil {
 		t.Fatal(err)
 	}
-	return v.OK, v.Text
+	return v
 }
 
 // TestVerdictOnlyConsumed has a group read records from before a reset, directly and through a gateway.
@@ -100,9 +100,9 @@ func TestVerdictOnlyConsumed(t *testing.T) {
 				t.Fatal(err)
 			}
 			reader.Close()
-			const want = `group "billing" consumed 50 records of orders: 0 read again, 0 skipped, lag 0`
-			if ok, text := b.finalOverHTTP(t, ""); !ok || !strings.Contains(text, want) {
-				t.Errorf("ok is %v: %s", ok, text)
+			want := []verdict.Group{{Name: "billing", Topic: "orders", Consumed: 50}}
+			if v := b.finalOverHTTP(t, ""); !v.OK || !slices.Equal(v.Groups, want) {
+				t.Errorf("ok is %v: %s", v.OK, v.Text)
 			}
 			b.CheckExactlyOnce(t)
 		})

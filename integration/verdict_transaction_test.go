@@ -4,11 +4,12 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
+	"github.com/fencepostmq/fencepost/internal/testkit/savedtext"
+	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -81,7 +82,7 @@ func TestVerdictTransaction(t *testing.T) {
 		}
 		client.Close()
 		b.checkLogAndDoubt(t, "")
-		if v := b.finalVerdict(t, "orders"); !strings.Contains(v.String(), "2 records were aborted after an error, and no equal ones were committed later") {
+		if v := b.finalVerdict(t, "orders"); len(v.Doubts) != 1 || v.Doubts[0].Kind != verdict.DoubtAborted || v.Doubts[0].Records != 2 {
 			t.Error(v)
 		}
 	}))
@@ -106,9 +107,7 @@ func TestVerdictTransaction(t *testing.T) {
 		b.leaveTransactionOpen(t).Close()
 		waitForTimeout(t, b.client(t))
 		b.checkLogAndVerdict(t, "", `never_committed key "o-0" 0:0`)
-		if v := b.finalVerdict(t, "orders"); !strings.Contains(v.String(), `transaction "tx", which timed out`) {
-			t.Error(v)
-		}
+		savedtext.Check(t, "", b.finalVerdict(t, "orders").Findings[0].Text)
 	}))
 	t.Run("never committed, and another program wrote equal records before", inVirtualTime(func(t *testing.T) {
 		b := startInMemory(t, kafkatest.Topic("orders", 1))
@@ -150,12 +149,12 @@ func TestVerdictRemovedTransaction(t *testing.T) {
 	for _, tt := range []struct {
 		name, next  string // next is the order of the next transaction
 		deleteTopic bool
-		want        string
+		want        verdict.State
 	}{
-		{"written again, records deleted", "o-0", false, "orders is exactly once"},
-		{"written again, topic deleted", "o-0", true, "orders (deleted) is exactly once"},
-		{"lost, records deleted", "o-1", false, `never committed  key "o-0"`},
-		{"lost, topic deleted", "o-1", true, `never committed  key "o-0"`},
+		{"written again, records deleted", "o-0", false, verdict.ExactlyOnce},
+		{"written again, topic deleted", "o-0", true, verdict.ExactlyOnce},
+		{"lost, records deleted", "o-1", false, verdict.NotExactlyOnce},
+		{"lost, topic deleted", "o-1", true, verdict.NotExactlyOnce},
 	} {
 		t.Run(tt.name, inVirtualTime(func(t *testing.T) {
 			b := startInMemory(t, kafkatest.Topic("orders", 1), kafkatest.Fault("error TRANSACTION_ABORTABLE before end_txn"))
@@ -175,7 +174,9 @@ func TestVerdictRemovedTransaction(t *testing.T) {
 				t.Fatal(err)
 			}
 			client.Close()
-			if v := b.finalVerdict(t, "orders"); !strings.Contains(v.String(), tt.want) {
+			v := b.finalVerdict(t, "orders")
+			isLoss := func(f verdict.Finding) bool { return f.Kind == verdict.NeverCommitted && f.First == `key "o-0"` }
+			if v.State != tt.want || v.Deleted != tt.deleteTopic || slices.ContainsFunc(v.Findings, isLoss) != (tt.next != "o-0") {
 				t.Errorf("want %q: %s", tt.want, v)
 			}
 		}))
@@ -187,13 +188,14 @@ func TestVerdictRemovedTransaction(t *testing.T) {
 func TestVerdictTopicOfOpenTransactionDeleted(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
-		name        string
-		equalIn     []string
-		commits     bool
-		topic, want string
+		name    string
+		equalIn []string
+		commits bool
+		topic   string
+		want    verdict.Kind
 	}{
-		{"and its commit is reported as failed", []string{"orders", "audit"}, true, "orders", "commit unconfirmed"},
-		{"and it stays open", []string{"orders"}, false, "audit", "never committed"},
+		{"and its commit is reported as failed", []string{"orders", "audit"}, true, "orders", verdict.CommitUnconfirmed},
+		{"and it stays open", []string{"orders"}, false, "audit", verdict.NeverCommitted},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
@@ -224,7 +226,7 @@ func TestVerdictTopicOfOpenTransactionDeleted(t *testing.T) {
 			}
 			client.Close()
 			other.Close()
-			if v := b.finalVerdict(t, tt.topic); !strings.Contains(v.String(), tt.want) {
+			if v := b.finalVerdict(t, tt.topic); v.Totals[tt.want] == 0 {
 				t.Errorf("want %q: %s", tt.want, v)
 			}
 		})

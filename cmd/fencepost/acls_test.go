@@ -2,10 +2,13 @@ package main
 
 import (
 	"os"
+	"regexp"
 	"strings"
 	"testing"
 
 	configs "github.com/fencepostmq/fencepost/internal/broker/config"
+	"github.com/fencepostmq/fencepost/internal/testkit/savedtext"
+	"github.com/fencepostmq/fencepost/internal/verdict"
 )
 
 const withAuthorizer = "--broker-config=authorizer.class.name=" + configs.StandardAuthorizer
@@ -13,9 +16,11 @@ const withAuthorizer = "--broker-config=authorizer.class.name=" + configs.Standa
 func TestNothingProducedAfterDenial(t *testing.T) {
 	for _, command := range []string{"--topic out", "--records out=1", "sweep --confine=false"} {
 		got := printedBy(t, append(strings.Fields(command), withAuthorizer, "--", os.Args[0], "careless")...)
-		if !strings.Contains(got, `the ACLs have denied Metadata for the topic "out"`) || strings.Contains(got, "flush") {
-			t.Errorf("%s:\n%s", command, got)
+		denial := regexp.MustCompile(`.*\bMetadata\b.*\bout\b.*`).FindAllString(got, -1)
+		if denial == nil || strings.Contains(got, verdict.NoFlush) {
+			t.Fatalf("%s:\n%s", command, got)
 		}
+		savedtext.Check(t, command, regexp.MustCompile(`127\.0\.0\.1:\d+`).ReplaceAllString(denial[len(denial)-1], "ADDRESS"))
 	}
 }
 

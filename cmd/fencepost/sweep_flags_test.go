@@ -11,6 +11,8 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
+	"github.com/fencepostmq/fencepost/internal/verdict"
+	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/google/go-cmp/cmp"
 	"github.com/spf13/pflag"
 )
@@ -174,6 +176,12 @@ func TestRecordsAreCounted(t *testing.T) {
 	tier.Need(t, tier.EndToEnd)
 	t.Parallel()
 	uses := readFlagUses(t)
+	// Each kind of program must get the finding that a broker without any client has.
+	v, err := kafkatest.RunT(t, kafkatest.ExpectRecords("missing", 3)).Verdict(t.Context(), kafkatest.Query{Final: true})
+	if err != nil || v.Topics[0].Totals[verdict.WrongCount] == 0 {
+		t.Fatalf("got error %v, want a wrong count:\n%s", err, v)
+	}
+	wrongCount := v.Topics[0].Findings[0].Text
 	commands := map[string][]string{
 		"a program with only other effects": {"sweep", "--list", "--effects", "echo done", "--records", "missing=3", "--", os.Args[0], "idle"},
 	}
@@ -183,7 +191,7 @@ func TestRecordsAreCounted(t *testing.T) {
 	for name, args := range commands {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			if code, _, stderr := runCommand(t, args...); code == exitOK || !strings.Contains(stderr, "wrong count") {
+			if code, _, stderr := runCommand(t, args...); code == exitOK || !strings.Contains(stderr, wrongCount) {
 				t.Errorf("exit code %d: %s", code, stderr)
 			}
 		})

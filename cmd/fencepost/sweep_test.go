@@ -3,18 +3,21 @@ package main
 import (
 	"bytes"
 	"context"
+	"fmt"
 	"io"
 	"net"
 	"os"
 	"path/filepath"
-	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/sweep/play/stage"
+	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
 	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
+	"github.com/fencepostmq/fencepost/internal/testkit/savedtext"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/google/go-cmp/cmp"
@@ -86,13 +89,16 @@ func TestSweepInterrupted(t *testing.T) {
 		interrupt()
 	}()
 	var stdout, stderr bytes.Buffer
-	code := run(ctx, []string{"sweep", "--verbose", "--parallel", "1", "--only", "produce/before/disconnect/*", "--", os.Args[0]}, &stdout, &stderr)
-	if code != exitFailed || !strings.Contains(stderr.String(), "interrupted after 2 of 3 cells") {
-		t.Errorf("exit code %d: %s", code, &stderr)
+	code := run(ctx, []string{"sweep", "--output", "json", "--parallel", "1", "--only", "produce/before/disconnect/*", "--", os.Args[0]}, &stdout, &stderr)
+	r := decode[result.Result](t, stdout.String())
+	if code != exitFailed || !r.Interrupted || r.Planned != 3 {
+		t.Errorf("exit code %d, want an interrupted sweep of 3 cells: %s%s", code, &stdout, &stderr)
 	}
-	if n := strings.Count(stdout.String(), "exactly once  "); n != 2 || !strings.Contains(stdout.String(), "0 of 2 cells break") {
-		t.Errorf("the output has %d cells, want 2:\n%s", n, &stdout)
+	if got := outcomes(r); !slices.Equal(got, []string{"exactly once", "exactly once"}) || r.Broken != 0 {
+		t.Errorf("got the outcomes %q and %d broken cells, want 2 cells that pass", got, r.Broken)
 	}
+	lines := strings.Split(strings.TrimSpace(stderr.String()), "\n")
+	savedtext.Check(t, "last line", lines[len(lines)-1])
 }
 
 // TestSweepUpstream compares the sweeps of a program with brokers in memory and in front of another cluster, which keeps
@@ -110,11 +116,14 @@ func TestSweepUpstream(t *testing.T) {
 			t.Setenv(nonidempotentProducer, tt.plain)
 			sweep := func(args ...string) (table string) {
 				var stdout, stderr bytes.Buffer
-				args = append(append([]string{"sweep", "--verbose", "--only", "disconnect", "--only", "retriable", "--only", "fatal"}, args...), "--", os.Args[0])
+				args = append(append([]string{"sweep", "--output", "json", "--only", "disconnect", "--only", "retriable", "--only", "fatal"}, args...), "--", os.Args[0])
 				if code := run(t.Context(), args, &stdout, &stderr); code != tt.code {
 					t.Errorf("exit code %d, want %d: %s%s", code, tt.code, &stdout, &stderr)
 				}
-				cells := regexp.MustCompile(`(?m)^[! ] [a-z ]+  (disconnect|error) .*$`).FindAllString(stdout.String(), -1) // the rest has offsets and times
+				var cells []string
+				for _, c := range decode[result.Result](t, stdout.String()).Cells {
+					cells = append(cells, fmt.Sprint(c.Name(), ", ", c.Rule, ": ", c.Outcome, ", breaks: ", c.Breaks))
+				}
 				if cells == nil {
 					t.Errorf("the report lists no cell:\n%s", &stdout)
 				}

@@ -1,10 +1,12 @@
 package main
 
 import (
-	"strings"
 	"testing"
 
 	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/internal/testkit/savedtext"
+	"github.com/fencepostmq/fencepost/internal/verdict"
+	"github.com/fencepostmq/fencepost/internal/web"
 	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
@@ -32,10 +34,11 @@ func TestVerdictAfterAbortByHand(t *testing.T) {
 	must(b.AbortTransaction(t.Context(), "slow")) // a test's way to let it time out
 	printedBy(t, "transactions", "abort", "stuck", "--http", b.HTTPAddr())
 
-	got := printedBy(t, "verdict", "--final", "--http", b.HTTPAddr())
-	for _, want := range []string{`"slow", which timed out`, `"stuck", which was aborted by hand`} {
-		if !strings.Contains(got, want) {
-			t.Errorf("want %s in:\n%s", want, got)
-		}
+	v := decode[web.Verdict](t, printedBy(t, "verdict", "--final", "--output", "json", "--http", b.HTTPAddr()))
+	if len(v.Topics) != 1 || len(v.Topics[0].Findings) != 2 || v.Topics[0].Totals[verdict.NeverCommitted] != 2 {
+		t.Fatalf("want a finding for each transaction:\n%s", v.Text)
+	}
+	for _, f := range v.Topics[0].Findings {
+		savedtext.Check(t, f.First, f.Text)
 	}
 }

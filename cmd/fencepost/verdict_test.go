@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/internal/testkit/savedtext"
+	"github.com/fencepostmq/fencepost/internal/web"
 	"github.com/fencepostmq/fencepost/kafkatest"
 )
 
@@ -15,11 +17,23 @@ func TestVerdictSaysWhereIdentityGoes(t *testing.T) {
 	t.Setenv("KAFKA_BOOTSTRAP_SERVERS", b.Addr())
 	resend()
 
-	const want = "note: --identity is a flag of the broker: start the broker with it, and run the clients again\nUNDECIDED\n"
-	if got := printedBy(t, "verdict", "--final", "--http", b.HTTPAddr()); !strings.HasSuffix(got, want) {
-		t.Error(got)
+	// added returns the lines that the command adds to the text of the broker.
+	added := func(flags ...string) (lines string) {
+		args := append([]string{"verdict", "--final", "--http", b.HTTPAddr()}, flags...)
+		ofBroker := decode[web.Verdict](t, printedBy(t, append(args, "--output", "json")...)).Text
+		for line := range strings.Lines(printedBy(t, args...)) {
+			if !strings.Contains(ofBroker, line) {
+				lines += line
+			}
+		}
+		return lines
 	}
-	if got := printedBy(t, "verdict", "--final", "--records", "out=3", "--http", b.HTTPAddr()); strings.Contains(got, "a flag of the broker") {
-		t.Error(got)
+	note := added()
+	if !strings.Contains(note, "--identity") {
+		t.Errorf("got %q, want a note on --identity", note)
+	}
+	savedtext.Check(t, "", note)
+	if got := added("--records", "out=3"); got != "" {
+		t.Errorf("got %q, although the number decides", got)
 	}
 }
