@@ -7,7 +7,9 @@ cache=$(cd ../../.cache && pwd)
 built=$cache/${here##*/}
 orders=(--input "orders=$here/../../examples/billing/orders.jsonl")
 lines=(--input "lines=$here/streams/lines.txt" --last counts)
-lost=$(names_order lost) twice=$(names_order duplicated)
+lost='order("lost")' twice='order("duplicated")'
+by_both_instances='order("duplicated"; .mistake == "repeats-work") and
+  cell(".*/pause/.*"; .breaks and any(.events[]?; .instance == 2 and .kind == "fetched"))'
 
 python=$cache/python/bin/python
 java=(java -XX:TieredStopAtLevel=1 -XX:+UseSerialGC '-Djava.io.tmpdir={dir}')
@@ -47,13 +49,9 @@ fail() { printf 'FAILED: %s\n' "$1" >&2 && exit 1; }
 
 # sweep_reaches CELLS ARG... is sweep_passes, and wants these cells to be reached. A sweep also passes if its second instance cannot start.
 sweep_reaches() {
-  local report cell code=0
-  report=$(sweep_passes "${@:2}") || code=$?
-  printf '%s\n\n' "$report"
-  [ $code = 0 ] || exit $code
-  for cell in $1; do
-    grep -Eq "^ +(exactly once|duplicated) +$cell/first" <<<"$report" || fail "$cell/first was not reached"
-  done
+  local cell condition=true
+  for cell in $1; do condition+=" and reached(\"$cell/first.*\")"; done
+  sweep_passes_with "$condition" "${@:2}"
 }
 
 # run_parts PARTS [NAME...] builds fencepost, and calls the functions with these names, or all parts.
