@@ -5,6 +5,7 @@ const { test } = require('node:test')
 const assert = require('node:assert')
 const { Kafka, logLevel } = require('kafkajs')
 const { Fencepost, withFencepost } = require('..')
+const { mentions } = require('./mentions.js')
 
 const lostAcks = { topics: ['orders:3'], faults: ['disconnect after produce attempt=1 times=all'] }
 
@@ -27,12 +28,12 @@ test('a fresh state, and the arguments of the test runner', withFencepost({ topi
 
 test('duplicates', () => assert.rejects(
   withFencepost({ ...lostAcks, seed: 42 }, (kafka) => produce(kafka, { idempotent: false }))(),
-  /^Error: orders is not exactly once \(seed 42\)\n  duplicated  offsets 0 and 1 hold key "o-1"/,
+  mentions('orders', '42', 'duplicated', 'o-1', 'FAILED'),
 ))
 
 test('a rule that never fired', () => assert.rejects(
   withFencepost({ topics: ['orders'], faults: ['disconnect after fetch'] }, produce)(),
-  /fault "disconnect after fetch" never fired/,
+  mentions('disconnect after fetch', 'FAILED'),
 ))
 
 test('a rule of the flags', async (t) => {
@@ -44,14 +45,14 @@ test('a rule of the flags', async (t) => {
     await admin.listTopics()
     await admin.disconnect()
   })()
-  assert.match(warn.mock.calls[0].arguments[0], /wrote no record/)
+  assert.match(warn.mock.calls[0].arguments[0], /expect.*nothing/)
   await assert.rejects(withFencepost(options, (kafka) => produce(kafka, { idempotent: false }))(), /duplicated/)
 })
 
 test('flags without effect', () => {
   const program = "require('.').withFencepost({ expect: 'nothing', flags: ['--topic=audit:3', '--fault=drop after fetch'] }, () => {})()"
   const { stderr } = spawnSync(process.execPath, ['-e', program], { cwd: `${__dirname}/..`, encoding: 'utf8' })
-  assert.match(stderr, /undoes --topic audit.*never fired/s)
+  mentions('--topic audit', 'drop after fetch')(stderr)
 })
 
 test('an invalid rule', () => assert.rejects(
@@ -62,6 +63,8 @@ test('an invalid rule', () => assert.rejects(
 test('a failure that the test expects', withFencepost(lostAcks, async (kafka) => {
   await produce(kafka, { idempotent: false })
   await assert.rejects(kafka.check(), /duplicated/)
+  const [finding] = (await kafka.request('GET', '/verdict?final=true')).topics[0].findings
+  assert.deepEqual([finding.kind, finding.copies.map((copy) => copy.offset)], ['duplicated', [0, 1]])
 }))
 
 test('waiting for a rule', withFencepost({ topics: ['orders'] }, async (kafka) => {

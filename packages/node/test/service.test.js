@@ -5,6 +5,7 @@ const { test } = require('node:test')
 const assert = require('node:assert')
 const { Kafka, logLevel } = require('kafkajs')
 const { binary, sweep, withFencepost } = require('..')
+const { mentions } = require('./mentions.js')
 
 const unchecked = { topics: ['orders'], expect: 'nothing', brokers: 2 }
 const client = (kafka) => new Kafka({ brokers: kafka.brokers, logLevel: logLevel.NOTHING })
@@ -55,7 +56,10 @@ test('brokers and holds', withFencepost(unchecked, async (kafka) => {
   await produced
 }))
 
-test('check ignores expect nothing', withFencepost(unchecked, (kafka) => assert.rejects(kafka.check({ wait: '1ms' }), /no batch was produced/)))
+test('check ignores expect nothing', withFencepost(unchecked, async (kafka) => {
+  await assert.rejects(kafka.check({ wait: '1ms' }), /FAILED/)
+  assert.deepEqual((await kafka.request('GET', '/verdict?final=true')).topics, [])
+}))
 
 test('a registry', async () => {
   await withFencepost({ expect: 'nothing' }, (kafka) => assert.equal(kafka.registryUrl, undefined))()
@@ -72,10 +76,17 @@ test('at least once', withFencepost({ topics: ['orders'], identity: 'key', expec
 test('a doubt', async (t) => {
   const warn = t.mock.method(console, 'warn', () => {})
   const twice = (kafka) => produce(kafka).then(() => produce(kafka))
-  await withFencepost({ topics: ['orders'] }, twice)()
-  assert.match(warn.mock.calls.map((call) => call.arguments[0]).join(), /orders: 1 record equals an earlier one.*decided by/)
+  /** @type {{ kind: string, records: number, text: string, decided_by: string }[]} */
+  const doubts = []
+  await withFencepost({ topics: ['orders'] }, async (kafka) => {
+    await twice(kafka)
+    doubts.push(...(await kafka.request('GET', '/verdict?final=true&language=node')).topics[0].doubts)
+  })()
+  const [doubt] = doubts
+  assert.deepEqual([doubt.kind, doubt.records], ['equal_records', 1])
+  mentions('orders', doubt.text, doubt.decided_by)(warn.mock.calls.map((call) => call.arguments[0]).join())
   await assert.rejects(withFencepost({ topics: ['orders'], strict: true }, twice)(), /strict/)
-  await assert.rejects(withFencepost({ topics: ['orders'], faults: ['delay 1ms before metadata'] }, twice)(), /expect: 'at-least-once'.*UNDECIDED/s)
+  await assert.rejects(withFencepost({ topics: ['orders'], faults: ['delay 1ms before metadata'] }, twice)(), mentions("expect: 'at-least-once'", 'UNDECIDED'))
 })
 
 test('a sweep that cannot run', () => assert.rejects(
@@ -92,7 +103,7 @@ test('a test under a sweep', () => {
   })()`
   const args = ['sweep', '--only=produce/after/disconnect/first', '--', process.execPath, '-e', program]
   const { status, stdout } = spawnSync(binary(), args, { cwd: `${__dirname}/..`, encoding: 'utf8' })
-  assert.match(stdout, /duplicated.*"o-1"/)
+  mentions('duplicated', 'o-1')(stdout)
   assert.equal(status, 1)
 })
 

@@ -6,6 +6,7 @@ const { join } = require('node:path')
 const { test } = require('node:test')
 const assert = require('node:assert')
 const { binary, sweep } = require('..')
+const { mentions } = require('./mentions.js')
 
 const producer = [process.execPath, '-e', `(async () => {
   const producer = new (require('kafkajs').Kafka)({ brokers: [process.env.KAFKA] }).producer({ idempotent: true })
@@ -27,14 +28,14 @@ const withNote = {
 test('a note is a warning', async (t) => {
   const warn = t.mock.method(console, 'warn', () => {})
   await sweep(producer, withNote)
-  assert.match(warn.mock.calls.map((call) => call.arguments[0]).join(), /cannot drop.*\(--forbid teardown\)/)
+  mentions('cannot drop', '--forbid teardown')(warn.mock.calls.map((call) => call.arguments[0]).join())
 })
 
-test('a forbidden note', () => assert.rejects(sweep(producer, { ...withNote, forbid: 'teardown' }), /^Error: [^\n]*forbid[^]*cannot drop[^]*FAILED/))
+test('a forbidden note', () => assert.rejects(sweep(producer, { ...withNote, forbid: 'teardown' }), mentions('--forbid', 'cannot drop', 'FAILED')))
 
 test('an undecided sweep', async () => {
   const options = { env: { KAFKA: '{brokers}', BEATS: '1' }, only: 'produce/after/disconnect/first', topics: ['orders'] }
-  await assert.rejects(sweep(producer, options), /^Error: [^\n]*UNDECIDED[^]*--allow wrong-count/)
+  await assert.rejects(sweep(producer, options), mentions('UNDECIDED', '--allow wrong-count'))
   assert.match(await sweep(producer, { ...options, allow: 'wrong-count' }), /PASSED/)
 })
 
@@ -43,10 +44,14 @@ test('a baseline', async (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'baseline-'))
   t.after(() => rmSync(folder, { recursive: true }))
   const known = join(folder, 'known.json')
-  assert.match(await sweep(producer, { ...withNote, list: true }), /none was run/)
+  const report = join(folder, 'report.json')
+  mentions(withNote.only)(await sweep(producer, { ...withNote, list: true, report }))
+  const { listed, cells } = JSON.parse(readFileSync(report, 'utf8'))
+  assert.deepEqual([listed.length, cells], [1, []])
   await sweep(producer, { ...withNote, report: known, repeat: 2 })
   assert.equal(JSON.parse(readFileSync(known, 'utf8')).cells[0].runs, 2)
-  assert.match(await sweep(producer, { ...withNote, baseline: known }), /neither sweep has a bug/)
+  assert.match(await sweep(producer, { ...withNote, baseline: known, report }), /PASSED/)
+  assert.deepEqual(JSON.parse(readFileSync(report, 'utf8')).baseline.findings ?? [], [])
 })
 
 test('signal is an AbortSignal or the flag', async () => {

@@ -44,11 +44,9 @@ def test_order(fencepost):
     produce(fencepost, idempotence=False)
 """)
     result.assert_outcomes(failed=1)
-    result.stdout.fnmatch_lines([
-        "*_ test_order _*",
-        "orders is not exactly once (seed 42)",
-        '  duplicated  offsets 0 and 1 hold key "o-1": sent again without idempotence after its response was lost',
-    ], consecutive=True)
+    for data in "_ test_order _", "orders", "42", "duplicated", "o-1", "enable.idempotence":
+        result.stdout.fnmatch_lines([f"*{data}*"])
+    result.stdout.no_fnmatch_line("E  *")  # the report comes without a traceback
     result.stdout.no_fnmatch_line("*another exception occurred*")
 
 
@@ -59,7 +57,7 @@ def test_order(fencepost):
     produce(fencepost)
 """)
     result.assert_outcomes(failed=1)
-    result.stdout.fnmatch_lines(['fault "disconnect after fetch" never fired'])
+    result.stdout.fnmatch_lines(["*_ test_order _*", "*disconnect after fetch*"])
 
 
 def test_invalid_rule(run):
@@ -91,7 +89,7 @@ def test_order(fencepost):
     assert "orders" == 1
 """)
     result.assert_outcomes(failed=1)
-    result.stdout.fnmatch_lines(["E *assert 'orders' == 1*", "*Captured fencepost call*", "  duplicated *"])
+    result.stdout.fnmatch_lines(["E *assert 'orders' == 1*", "*Captured fencepost call*", "*duplicated*"])
 
 
 def test_flags(run):

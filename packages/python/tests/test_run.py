@@ -23,16 +23,20 @@ def test_run():
 
 
 def test_run_finds_duplicates():
-    with pytest.raises(AssertionError, match='offsets 0 and 1 hold key "o-1"'):
+    with pytest.raises(AssertionError, match="duplicated") as failure:
         with fencepost.run(LOSE_EVERY_ACK, topics=["orders:3"]) as broker:
             produce(broker, idempotence=False)
+            [finding] = broker.request("GET", "/verdict?final=true")["topics"][0]["findings"]
+    assert (finding["kind"], [copy["offset"] for copy in finding["copies"]]) == ("duplicated", [0, 1])
+    failure.match("o-1")
 
 
 def test_check_fails_once():
     with fencepost.run("disconnect after fetch", topics=["orders:3"]) as broker:
         produce(broker)
-        with pytest.raises(AssertionError, match="never fired"):
+        with pytest.raises(AssertionError, match="disconnect after fetch"):
             broker.check()
+        assert [rule["rule"] for rule in broker.request("GET", "/verdict?final=true")["unfired"]] == ["disconnect after fetch"]
 
 
 def test_wait_fired():

@@ -66,8 +66,10 @@ def test_brokers_and_holds(fencepost):
 def test_expect_nothing_skips_only_the_last_check():
     with run(expect="nothing"):
         pass
-    with run(expect="nothing") as broker, pytest.raises(AssertionError, match="no batch was produced"):
-        broker.check(wait=0.001)
+    with run(expect="nothing") as broker:
+        with pytest.raises(AssertionError, match="FAILED"):
+            broker.check(wait=0.001)
+        assert broker.request("GET", "/verdict?final=true")["topics"] == []
 
 
 @pytest.mark.fencepost(registry=True, group_config="share.auto.offset.reset=earliest", kafka_version="3.9", expect="nothing")
@@ -85,16 +87,21 @@ def test_at_least_once():
 
 
 def test_undecided():
-    undecided = pytest.raises(AssertionError, match=r'(?s)expect="at-least-once".*UNDECIDED')
-    with undecided, run("disconnect after produce", topics=["orders"]) as broker:
+    undecided = pytest.raises(AssertionError, match="UNDECIDED")
+    with undecided as failure, run("disconnect after produce", topics=["orders"]) as broker:
         produce(broker, **{"enable.idempotence": True})
         produce(broker)
+    failure.match('expect="at-least-once"')
 
 
 def test_doubt():
-    with pytest.warns(FencepostWarning, match="orders: 1 record equals an earlier one.*decided by"), run(topics=["orders"]) as broker:
+    with pytest.warns(FencepostWarning, match="orders") as caught, run(topics=["orders"]) as broker:
         produce(broker)
         produce(broker)
+        [doubt] = broker.request("GET", "/verdict?final=true&language=python")["topics"][0]["doubts"]
+    assert (doubt["kind"], doubt["records"]) == ("equal_records", 1)
+    assert doubt["text"] in str(caught[0].message)
+    assert doubt["decided_by"] in str(caught[0].message)
     with pytest.raises(AssertionError, match="strict"), run(topics=["orders"], strict=True) as broker:
         produce(broker)
         produce(broker)
@@ -135,7 +142,8 @@ def test_pytest_under_a_sweep(pytester):
     assert pytester.run("env", "IDEMPOTENCE=true", *command).ret == 0
     result = pytester.run("env", "IDEMPOTENCE=false", *command)
     assert result.ret == 1
-    result.stdout.fnmatch_lines(['*duplicated*"o-1"*', "*repeat with: fencepost sweep --only*"])
+    for data in "duplicated", "o-1", "fencepost sweep --only":
+        assert data in result.stdout.str()
 
 
 @pytest.mark.fencepost(broker_config="node.id=0", expect="nothing")

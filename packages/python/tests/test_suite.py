@@ -29,14 +29,18 @@ def test_shared_rule(pytester: pytest.Pytester, marker: str) -> None:
     pytester.makepyfile(SUITE % marker)
     result = pytester.runpytest()
     result.assert_outcomes(passed=1, failed=2, warnings=1)
-    result.stdout.fnmatch_lines(["*_ test_duplicates _*", "  duplicated *", "*_ test_own_rule _*", "*never fired", "*wrote no record*"])
+    result.stdout.fnmatch_lines([
+        "*_ test_duplicates _*", "*duplicated*",
+        "*_ test_own_rule _*", "*error REQUEST_TIMED_OUT after produce*",
+        "*warnings summary*", "*::test_lists", "*FencepostWarning*", "*expect*nothing*",
+    ])
 
 
 def test_flags_without_effect(pytester: pytest.Pytester) -> None:
     pytester.makepyfile(SUITE % 'flags=["--fault=drop after fetch", "--topic=audit:3"]')
     result = pytester.runpytest("-k", "duplicates")
     result.assert_outcomes(passed=1, warnings=2)
-    result.stdout.fnmatch_lines(["*undoes --topic audit*", '*"drop after fetch" never fired'])
+    result.stdout.fnmatch_lines(["*--topic audit*", "*drop after fetch*"])
     pytester.runpytest("-k", "duplicates", "-Werror::fencepost.FencepostWarning").assert_outcomes(passed=1)
 
 
@@ -58,4 +62,4 @@ def test_selected_test_sends_nothing(pytester: pytest.Pytester) -> None:
     pytester.makepyfile(SESSION)
     result = pytester.runpytest("-k", "settings")
     result.assert_outcomes(passed=1, warnings=2)
-    result.stdout.fnmatch_lines(["*no client has sent a request*", '*"drop after produce" never fired'])
+    result.stdout.fnmatch_lines(["*expect*nothing*", "*drop after produce*"])

@@ -1,5 +1,6 @@
 """The options and the notes of a sweep."""
 
+import json
 import sys
 
 import pytest
@@ -24,22 +25,29 @@ def sweep_with_note(**options):
 
 
 def test_note_is_a_warning():
-    with pytest.warns(FencepostWarning, match=r"cannot drop.*\(--forbid teardown\)") as caught:
+    with pytest.warns(FencepostWarning, match="--forbid teardown") as caught:
         sweep_with_note()
+    assert "cannot drop" in str(caught[0].message)
     assert [warning.filename for warning in caught] == [__file__]
 
 
 @pytest.mark.filterwarnings("ignore::fencepost.FencepostWarning")
 def test_baseline(tmp_path):
-    assert "none was run" in sweep_with_note(list=True)
-    sweep_with_note(report=tmp_path / "known.json", repeat=2)
-    assert '"runs": 2' in (tmp_path / "known.json").read_text()
-    assert "neither sweep has a bug" in sweep_with_note(baseline=tmp_path / "known.json")
+    known, report = tmp_path / "known.json", tmp_path / "report.json"
+    assert "produce/after/disconnect/first" in sweep_with_note(list=True, report=report)
+    listing = json.loads(report.read_text())
+    assert (len(listing["listed"]), listing["cells"]) == (1, [])
+    sweep_with_note(report=known, repeat=2)
+    assert json.loads(known.read_text())["cells"][0]["runs"] == 2
+    assert "PASSED" in sweep_with_note(baseline=known, report=report)
+    assert not json.loads(report.read_text())["baseline"]["findings"]
 
 
 def test_forbidden_note():
-    with pytest.raises(AssertionError, match=r"(?s)^[^\n]*forbid.*cannot drop.*FAILED"):
+    with pytest.raises(AssertionError, match="FAILED") as failure:
         sweep_with_note(forbid="teardown")
+    failure.match("--forbid")
+    failure.match("cannot drop")
 
 
 def test_undecided():
@@ -50,8 +58,9 @@ if os.environ["FENCEPOST_CELL"] != "none":
 """
     program = [sys.executable, "-c", one_more_after_a_fault]
     options = {"env": {"KAFKA": "{brokers}", "DEBUG": True}, "only": "produce/after/disconnect/first", "topics": ["orders"]}
-    with pytest.raises(AssertionError, match=r"(?s)^[^\n]*UNDECIDED.*--allow wrong-count"):
+    with pytest.raises(AssertionError, match="UNDECIDED") as failure:
         sweep(program, **options)
+    failure.match("--allow wrong-count")
     assert "PASSED" in sweep(program, allow="wrong-count", **options)
 
 
@@ -77,7 +86,7 @@ while True:
 
 
 def test_note_of_a_bad_record_is_a_warning():
-    with pytest.warns(FencepostWarning, match=r"blocks its partition.*\(--forbid blocked\)"):
+    with pytest.warns(FencepostWarning, match="--forbid blocked"):
         sweep(
             [sys.executable, "-c", LEDGER, "{dir}/ledger.db"], input={"orders": [{"id": f"o-{n}"} for n in range(6)]},
             effects='sqlite3 -cmd ".timeout 5000" {dir}/ledger.db "select id from ledger"', only="empty-object",

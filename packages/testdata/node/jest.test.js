@@ -3,4 +3,4 @@ const { test } = require('@jest/globals')
 const { withFencepost } = require('fencepost')
 const { lose, scenario } = require('./lost.js')
 
-test('a lost record', withFencepost(scenario, lose))
+test('a send that fails', withFencepost(scenario, lose))

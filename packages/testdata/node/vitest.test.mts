@@ -3,7 +3,7 @@ import { withFencepost } from 'fencepost'
 import { expect, test } from 'vitest'
 import { lose, scenario } from './lost.js'
 
-test('a lost record', withFencepost(scenario, lose))
+test('a send that fails', withFencepost(scenario, lose))
 
 const unchecked = { expect: 'nothing' } as const
 const withLedger = test.extend<{ ledger: string[] }>({ ledger: async ({}, use) => use(['o-1']) })

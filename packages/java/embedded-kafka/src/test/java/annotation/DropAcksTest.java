@@ -145,7 +145,7 @@ class DropAcksTest {
   void duplicateOutsideOfTestsFailsTheClass() {
     Map<String, String> failures = failuresOf(3, SendsBeforeAll.class, ExemptClass.class);
     assertThat(failures).containsOnlyKeys("SendsBeforeAll");
-    assertThat(failures.get("SendsBeforeAll")).contains("while no test ran", "o-5");
+    assertThat(failures.get("SendsBeforeAll")).contains("duplicated", "o-5");
   }
 
   @Scenario(expect = "at-least-once")

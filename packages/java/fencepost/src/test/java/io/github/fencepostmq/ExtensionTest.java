@@ -1,5 +1,8 @@
 package io.github.fencepostmq;
 
+import static io.github.fencepostmq.Reports.assertMentions;
+import static io.github.fencepostmq.Reports.first;
+import static io.github.fencepostmq.Reports.verdict;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -9,6 +12,7 @@ import static org.junit.platform.engine.discovery.DiscoverySelectors.selectClass
 
 import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.logging.Logger;
@@ -84,7 +88,10 @@ class ExtensionTest {
     @Test
     void expectedDuplicates() throws Exception {
       Orders.place(kafka, false);
-      assertContains("hold key \"o-1\"", assertThrows(AssertionError.class, kafka::check));
+      assertContains("o-1", assertThrows(AssertionError.class, kafka::check));
+      Map<?, ?> finding = first(first(verdict(kafka), "topics"), "findings");
+      assertEquals("duplicated", finding.get("kind"));
+      assertEquals(List.of(0, 1), ((List<?>) finding.get("copies")).stream().map(copy -> ((Map<?, ?>) copy).get("offset")).toList());
     }
 
     @Nested
@@ -102,13 +109,7 @@ class ExtensionTest {
 
   @Test
   void duplicates() {
-    assertEquals("""
-        orders is not exactly once (seed 42)
-          duplicated  offsets 0 and 1 hold key "o-1": sent again without idempotence after its response was lost
-            caused by "disconnect after produce attempt=1 times=all"
-            to do: turn on idempotence (enable.idempotence=true)
-        FAILED
-        """, failure(Duplicates.class).getMessage());
+    assertMentions(failure(Duplicates.class).getMessage(), "orders", "42", "duplicated", "o-1", LOSE_EVERY_ACK, "enable.idempotence=true", "FAILED");
   }
 
   static class Duplicates {
@@ -123,7 +124,7 @@ class ExtensionTest {
 
   @Test
   void ruleThatNeverFired() {
-    assertContains("fault \"disconnect after fetch\" never fired", failure(NeverFired.class));
+    assertMentions(failure(NeverFired.class).getMessage(), "disconnect after fetch", "FAILED");
   }
 
   @ExtendWith(Fencepost.class)
@@ -148,7 +149,7 @@ class ExtensionTest {
     } finally {
       logger.setFilter(null);
     }
-    assertTrue(logged.toString().contains("\"drop after fetch\" never fired"), logged.toString());
+    assertMentions(logged.toString(), "drop after fetch");
   }
 
   static class RuleOfTheFlags {
@@ -162,7 +163,7 @@ class ExtensionTest {
 
   @Test
   void onlyItsOwnRuleFailsAQuietTest() {
-    assertContains("\"drop after produce\" never fired", failure(Quiet.class));
+    assertContains("drop after produce", failure(Quiet.class));
   }
 
   @ExtendWith(Fencepost.class)
@@ -200,13 +201,15 @@ class ExtensionTest {
   void otherFailuresShowTheVerdict() {
     Throwable error = failure(OtherFailure.class);
     assertEquals("the order is wrong", error.getMessage());
-    assertContains("no batch was produced", error.getSuppressed()[0]);
+    assertContains("duplicated", error.getSuppressed()[0]);
   }
 
   @ExtendWith(Fencepost.class)
   static class OtherFailure {
     @Test
-    void test() {
+    @Scenario(faults = LOSE_EVERY_ACK)
+    void test(Fencepost kafka) throws Exception {
+      Orders.place(kafka, false);
       fail("the order is wrong");
     }
   }

@@ -1,5 +1,8 @@
 package io.github.fencepostmq;
 
+import static io.github.fencepostmq.Reports.assertMentions;
+import static io.github.fencepostmq.Reports.first;
+import static io.github.fencepostmq.Reports.verdict;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -99,7 +102,8 @@ class ServiceTest {
 
   @Test
   void checkIgnoresExpectNothing() {
-    assertFails(AssertionError.class, "no batch was produced", kafka::check);
+    assertFails(AssertionError.class, "FAILED", kafka::check);
+    assertEquals(List.of(), verdict(kafka).get("topics"));
   }
 
   @Test
@@ -121,7 +125,8 @@ class ServiceTest {
   @Scenario(topics = "orders", ignore = "*ders")
   void ignore() throws Exception {
     Orders.place(kafka, true);
-    assertFails(AssertionError.class, "ignored", kafka::check);
+    assertFails(AssertionError.class, "FAILED", kafka::check);
+    assertEquals(List.of("orders"), verdict(kafka).get("ignored"));
   }
 
   @Test
@@ -129,15 +134,19 @@ class ServiceTest {
     var events = EngineTestKit.engine("junit-jupiter").selectors(selectClass(Doubtful.class)).execute().testEvents();
     events.assertStatistics(s -> s.succeeded(1).reportingEntryPublished(1));
     String entry = events.reportingEntryPublished().list().get(0).getPayload().toString();
-    assertTrue(entry.contains("orders: 1 record equals an earlier one"), entry);
+    assertEquals(List.of("equal_records", 1), List.of(Doubtful.doubt.get("kind"), Doubtful.doubt.get("records")));
+    assertMentions(entry, "orders", (String) Doubtful.doubt.get("text"));
   }
 
   @ExtendWith(Fencepost.class)
   static class Doubtful {
+    static Map<?, ?> doubt;
+
     @Test
     void test(Fencepost broker) throws Exception {
       Orders.place(broker, true);
       Orders.place(broker, true);
+      doubt = first(first(verdict(broker), "topics"), "doubts");
     }
   }
 

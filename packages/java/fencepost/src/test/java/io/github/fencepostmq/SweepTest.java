@@ -1,5 +1,7 @@
 package io.github.fencepostmq;
 
+import static io.github.fencepostmq.Reports.assertMentions;
+import static io.github.fencepostmq.Reports.first;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -49,31 +51,37 @@ class SweepTest {
       logger.setFilter(null);
     }
     assertEquals(1, logged.size(), logged.toString());
-    assertTrue(logged.get(0).matches("WARNING .*cannot drop.*\\(--forbid teardown\\)"), logged.get(0));
+    assertTrue(logged.get(0).startsWith("WARNING "), logged.get(0));
+    assertMentions(logged.get(0), "cannot drop", "--forbid teardown");
   }
 
   @Test
   void undecided() {
     Sweep sweep = Sweep.of(Producer.class, "orders", "a heartbeat").env("KAFKA", "{brokers}").flags("--only=produce/after/disconnect/first", "--topic=orders");
     String report = assertThrows(AssertionError.class, sweep::run).getMessage();
-    assertTrue(report.matches("(?s)[^\n]*UNDECIDED.*--allow wrong-count.*"), report);
+    assertMentions(report, "UNDECIDED", "--allow wrong-count");
     assertTrue(sweep.allow("wrong-count").run().contains("PASSED"));
   }
 
   @Test
   void forbiddenNote() {
     String report = assertThrows(AssertionError.class, withNote().forbid("teardown")::run).getMessage();
-    assertTrue(report.matches("(?s)[^\n]*forbid.*cannot drop.*FAILED.*"), report);
+    assertMentions(report, "--forbid", "cannot drop", "FAILED");
     assertFalse(report.contains("kafka-clients"), report);
   }
 
   @Test
   void baseline(@TempDir Path folder) throws Exception {
     Path known = folder.resolve("known.json");
-    assertTrue(withNote().list().run().contains("none was run"));
+    Path report = folder.resolve("report.json");
+    assertMentions(withNote().list().report(report).run(), "produce/after/disconnect/first");
+    Map<?, ?> listing = Json.object(Files.readString(report));
+    assertEquals(List.of("disconnect", List.of()), List.of(first(listing, "listed").get("fault"), listing.get("cells")));
     withNote().report(known).repeat(2).run();
-    assertTrue(Files.readString(known).contains("\"runs\": 2"));
-    assertTrue(withNote().baseline(known).run().contains("neither sweep has a bug"));
+    assertEquals(2, first(Json.object(Files.readString(known)), "cells").get("runs"));
+    assertMentions(withNote().baseline(known).report(report).run(), "PASSED");
+    Map<?, ?> changes = (Map<?, ?>) Json.object(Files.readString(report)).get("baseline");
+    assertEquals(List.of(), changes.get("findings"));
   }
 
   @Test
