@@ -1,11 +1,11 @@
 package services
 
 import (
-	"strings"
 	"testing"
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/judge/cause"
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
@@ -21,7 +21,7 @@ func TestOvertakenRetryOfRelay(t *testing.T) {
 			}
 			r := sweepApp(t, d, cell.Lag)
 			want := map[bool]result.State{true: result.Failed, false: result.Passed}[goesOn]
-			if len(r.Cells) != 2 || r.State() != want || strings.Contains(r.String(), "before it retried") != goesOn {
+			if len(r.Cells) != 2 || r.State() != want || r.hasMistake(cause.Reorders) != goesOn {
 				t.Errorf("want two cells, and a bug with its cause only for a relay that goes on:\n%s", r)
 			}
 		})

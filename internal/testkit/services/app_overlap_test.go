@@ -2,13 +2,14 @@ package services
 
 import (
 	"errors"
+	"fmt"
 	"slices"
 	"strconv"
-	"strings"
 	"testing"
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/judge/cause"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
@@ -79,16 +80,16 @@ func TestTwoRequestsAtOnce(t *testing.T) {
 		design appDesign
 		fault  string
 		want   cell.Outcome
-		says   string
+		says   check
 	}{
-		"a relay reads above its last id":  {appDesign{Flow: viaOutbox, Marks: true, AboveLastID: true}, trial.SlowCommit, cell.Lost, "not read from its last id"},
-		"a relay reads the unmarked rows":  {appDesign{Flow: viaOutbox, Marks: true}, trial.SlowCommit, cell.ExactlyOnce, ""},
-		"an event comes before its row":    {appDesign{Flow: sendThenCommit, Confirms: true, WorkTime: time.Second / 10}, trial.SlowCommit, cell.WrongValue, "before its row is committed"},
-		"an event comes after its row":     {appDesign{Flow: viaOutbox, Confirms: true}, trial.SlowCommit, cell.ExactlyOnce, ""},
-		"an order overwrites the stock":    {appDesign{Flow: viaOutbox, Stock: true, ReadsStock: overwritesStock}, trial.LostUpdate, cell.WrongValue, "FOR UPDATE"},
-		"an order lowers it atomically":    {appDesign{Flow: viaOutbox, Stock: true}, trial.LostUpdate, cell.ExactlyOnce, ""},
-		"an order gets 409 after a change": {appDesign{Flow: viaOutbox, Stock: true, ReadsStock: comparesStock}, trial.LostUpdate, cell.ExactlyOnce, ""},
-		"each order has the same old copy": {appDesign{Flow: viaOutbox, Stock: true, ReadsStock: copiesStock}, trial.LostUpdate, cell.Undecided, "no order fits all"},
+		"a relay reads above its last id":  {appDesign{Flow: viaOutbox, Marks: true, AboveLastID: true}, trial.SlowCommit, cell.Lost, finds(cause.RelayPasses)},
+		"a relay reads the unmarked rows":  {appDesign{Flow: viaOutbox, Marks: true}, trial.SlowCommit, cell.ExactlyOnce, nil},
+		"an event comes before its row":    {appDesign{Flow: sendThenCommit, Confirms: true, WorkTime: time.Second / 10}, trial.SlowCommit, cell.WrongValue, both(finds(cause.WritesApart), says(inAdvice, "before its row is committed"))},
+		"an event comes after its row":     {appDesign{Flow: viaOutbox, Confirms: true}, trial.SlowCommit, cell.ExactlyOnce, nil},
+		"an order overwrites the stock":    {appDesign{Flow: viaOutbox, Stock: true, ReadsStock: overwritesStock}, trial.LostUpdate, cell.WrongValue, both(finds(cause.LosesUpdate), mentions("FOR UPDATE"))},
+		"an order lowers it atomically":    {appDesign{Flow: viaOutbox, Stock: true}, trial.LostUpdate, cell.ExactlyOnce, nil},
+		"an order gets 409 after a change": {appDesign{Flow: viaOutbox, Stock: true, ReadsStock: comparesStock}, trial.LostUpdate, cell.ExactlyOnce, nil},
+		"each order has the same old copy": {appDesign{Flow: viaOutbox, Stock: true, ReadsStock: copiesStock}, trial.LostUpdate, cell.Undecided, says(inText, "no order fits all")},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -98,9 +99,10 @@ func TestTwoRequestsAtOnce(t *testing.T) {
 				d.Books, d.Idempotent, d.Commits, d.OnFailure = booksRows, true, afterRecord, retries
 				d.PollEvery = time.Second/10 + time.Duration(seed)*time.Second
 				r := sweepApp(t, &d, "request/before/"+c.fault+"/POST-orders")
-				if len(r.Cells) != 1 || r.Cells[0].Outcome != c.want || r.Cells[0].Breaks != r.ledgers[0].isBroken() || !strings.Contains(r.String(), c.says) {
-					t.Errorf("want %s, and %q:\n%s", c.want, c.says, r)
+				if len(r.Cells) != 1 || r.Cells[0].Outcome != c.want || r.Cells[0].Breaks != r.ledgers[0].isBroken() {
+					t.Errorf("want %s:\n%s", c.want, r)
 				}
+				t.Run(fmt.Sprint(seed), func(t *testing.T) { r.want(t, c.says) })
 			}
 		})
 	}

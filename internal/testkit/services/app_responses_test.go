@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/judge/cause"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/note"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
 
@@ -18,24 +20,25 @@ func TestErrorsInsideStatus200(t *testing.T) {
 		name, cell string
 		design     appDesign
 		want       cell.Outcome
-		says       string
+		says       check
 	}{
-		{"an error in place of the id", cut, appDesign{ErrorsIn200: addsError, Flow: viaOutbox, Stock: true}, cell.ExactlyOnce, ""},
-		{"a flag is false", fatal, appDesign{ErrorsIn200: clearsOK, Flow: onlySends, Books: booksBalance}, cell.ExactlyOnce, ""},
-		{"names that mean nothing", cut, appDesign{style: style{Names: 7, Nonsense: true}, ErrorsIn200: clearsOK, Flow: viaOutbox}, cell.ExactlyOnce, ""},
-		{"a later request needs the id", cut, appDesign{ErrorsIn200: addsError, Flow: viaOutbox, Pays: true, Login: loginInTable}, cell.ExactlyOnce, ""},
-		{"the error leaves a row behind", fatal, appDesign{ErrorsIn200: clearsOK, Flow: commitThenSend}, cell.HalfDone, "got 200 without a confirmation"},
-		{"the usual response hides the error", fatal, appDesign{ErrorsIn200: clearsOK, Flow: onlySends, IgnoresError: true}, cell.Lost, "got 200, but"},
-		{"a replay hides the loss", "STORE/after/kill/POST-orders.1", appDesign{ErrorsIn200: clearsOK, Flow: viaOutbox, Idempotency: keyBefore}, cell.Lost, "after a retry"},
+		{"an error in place of the id", cut, appDesign{ErrorsIn200: addsError, Flow: viaOutbox, Stock: true}, cell.ExactlyOnce, nil},
+		{"a flag is false", fatal, appDesign{ErrorsIn200: clearsOK, Flow: onlySends, Books: booksBalance}, cell.ExactlyOnce, nil},
+		{"names that mean nothing", cut, appDesign{style: style{Names: 7, Nonsense: true}, ErrorsIn200: clearsOK, Flow: viaOutbox}, cell.ExactlyOnce, nil},
+		{"a later request needs the id", cut, appDesign{ErrorsIn200: addsError, Flow: viaOutbox, Pays: true, Login: loginInTable}, cell.ExactlyOnce, nil},
+		{"the error leaves a row behind", fatal, appDesign{ErrorsIn200: clearsOK, Flow: commitThenSend}, cell.HalfDone, says(inText, "got 200 without a confirmation")},
+		{"the usual response hides the error", fatal, appDesign{ErrorsIn200: clearsOK, Flow: onlySends, IgnoresError: true}, cell.Lost, says(inText, "it got 200, and nothing says that a confirmation is missing")},
+		{"a replay hides the loss", "STORE/after/kill/POST-orders.1", appDesign{ErrorsIn200: clearsOK, Flow: viaOutbox, Idempotency: keyBefore}, cell.Lost, both(finds(cause.WeakKey), says(inText, "after a retry"))},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
 			d := &c.design
 			d.Orders, d.Idempotent, d.Commits, d.OnFailure, d.WorkTime, d.PollEvery = 3, true, afterRecord, retries, 10*time.Millisecond, time.Second
 			r := sweepApp(t, d, c.cell)
-			if len(r.Cells) != 1 || r.Cells[0].Outcome != c.want || r.Cells[0].Breaks != r.ledgers[0].isBroken() || !strings.Contains(r.String(), c.says) {
-				t.Errorf("want %s, and %q:\n%s", c.want, c.says, r)
+			if len(r.Cells) != 1 || r.Cells[0].Outcome != c.want || r.Cells[0].Breaks != r.ledgers[0].isBroken() {
+				t.Errorf("want %s:\n%s", c.want, r)
 			}
+			r.want(t, c.says)
 		})
 	}
 }
@@ -53,7 +56,7 @@ func TestLoginNeedsNoEffect(t *testing.T) {
 	if err := os.WriteFile(o.Requests, []byte(file), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if r := sweepModel(t, d, o); r.Passed() || !strings.Contains(r.String(), "no fault is tried at PUT /login") {
+	if r := sweepModel(t, d, o); r.Passed() || !strings.Contains(strings.Join(inNote(note.NoEffect)(r), "\n"), "PUT /login") {
 		t.Errorf("with a request whose token nothing uses:\n%s", r)
 	}
 }

@@ -2,10 +2,12 @@ package services
 
 import (
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/sweep"
+	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 	"github.com/fencepostmq/fencepost/internal/sweep/play/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/report"
@@ -26,31 +28,35 @@ func TestBaseline(t *testing.T) {
 		return name
 	}
 	saved := save(t, sweepDesign(t, plain(skips), only(cells...)))
-	const lost = "lost in POST /charges, after "
+	type statuses = []result.Status
 	for _, c := range []struct {
 		name   string
 		design design
 		only   []string
-		passes bool
-		says   []string
+		state  result.State
+		want   statuses // of the changed findings
+		gist   string
 	}{
-		{"the same", skips, cells, true, []string{"has no new bug; 1 is still there", "still there  " + lost + "a failed call or write", "[known]"}},
-		{"corrected", design{Key: true}, cells, true, []string{"has no new bug; 1 is gone", "gone      " + lost}},
-		{"corrected with a stall", design{OnFailure: staysStuck, Key: true}, cells, false, []string{"UNDECIDED in", "gone       " + lost, "--allow stalled"}},
-		{"a cell is left out", design{Key: true}, []string{"STORE/before/cut/1"}, true, []string{"1 was not tried", "not tried  " + lost}},
-		{"another output", design{Sink: toTable, Key: true}, cells, true, []string{"1 was not tried"}},
-		{"a second bug", design{OnFailure: skipsFailure, Key: true, Latest: true}, cells, false, []string{"has 1 new bug; 1 is still there", lost + "a stop or handover (bug 1)\n"}},
-		{"in a new cell", design{OnBad: dropsBatch, Key: true}, []string{"garbage"}, false, []string{lost + "bad input; this was not tried before"}},
-		{"other input", design{OnFailure: skipsFailure, Key: true, Records: 11}, cells, true, []string{"it has changed"}},
+		{"the same", skips, cells, result.Passed, statuses{result.StillThere}, "no new bug, and the loss after a failed call is marked as known"},
+		{"corrected", design{Key: true}, cells, result.Passed, statuses{result.BugGone}, "no new bug, and the loss is gone"},
+		{"corrected with a stall", design{OnFailure: staysStuck, Key: true}, cells, result.Undecided, statuses{result.BugGone}, "the loss is gone, and --allow stalled decides the rest"},
+		{"a cell is left out", design{Key: true}, []string{"STORE/before/cut/1"}, result.Passed, statuses{result.NotTried}, "the loss was not tried"},
+		{"another output", design{Sink: toTable, Key: true}, cells, result.Passed, statuses{result.NotTried}, "the loss was not tried"},
+		{"a second bug", design{OnFailure: skipsFailure, Key: true, Latest: true}, cells, result.Failed, statuses{result.BugNew, result.StillThere}, "bug 1, a loss after a stop, is new"},
+		{"in a new cell", design{OnBad: dropsBatch, Key: true}, []string{"garbage"}, result.Failed, statuses{result.BugNew, result.NotTried}, "the loss after bad input was not tried before"},
+		{"other input", design{OnFailure: skipsFailure, Key: true, Records: 11}, cells, result.Passed, statuses{result.StillThere}, "the input has changed"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
 			r := sweepDesign(t, plain(c.design), func(o *sweep.Options) { o.Only, o.Earlier = c.only, saved })
-			for _, want := range c.says {
-				if r.Passed() != c.passes || !strings.Contains(r.String(), want) {
-					t.Fatalf("want passed=%v and %q:\n%s", c.passes, want, r)
-				}
+			var got statuses
+			for _, f := range r.Changes.Findings {
+				got = append(got, f.Status)
 			}
+			if r.State() != c.state || !slices.Equal(got, c.want) || r.Changes.InputChanged != (c.design.Records > 0) {
+				t.Errorf("want %s and %q, got %q:\n%s", c.state, c.want, got, r)
+			}
+			r.want(t, says(inSummary, c.gist))
 		})
 	}
 	t.Run("a report with known bugs serves again", func(t *testing.T) {
@@ -75,7 +81,7 @@ func TestBaseline(t *testing.T) {
 			o.Only, o.Earlier, o.Parallel = []string{"backlog"}, saved, 1
 			withBugIn(o, plain(design{Latest: true, Key: true}), 4)
 		})
-		if r.State() != result.Failed || !strings.Contains(r.String(), "has 1 new bug") {
+		if r.State() != result.Failed || r.Changes.Count(result.BugNew) != 1 {
 			t.Error(r)
 		}
 	})
@@ -100,16 +106,21 @@ func TestRepeat(t *testing.T) {
 		o.Only, o.Repeat, o.Parallel = []string{"backlog"}, 5, 1
 		withBugIn(o, plain(design{Latest: true, Key: true}), 5, 7)
 	})
-	if r.Passed() || len(r.Cells) != 1 || len(r.Findings) != 1 || strings.Count(r.String(), "broke in 2 of 5 runs") != 2 {
+	if r.Passed() || len(r.Cells) != 1 || len(r.Findings) != 1 || r.Cells[0].BrokenRuns != 2 || r.Cells[0].Runs != 5 {
 		t.Error(r)
 	}
+	r.want(t, says(inSummary, "broke in 2 of 5 runs"))
 }
 
 func TestList(t *testing.T) {
 	r := sweepDesign(t, plain(design{Latest: true}), func(o *sweep.Options) { o.List = true })
-	for _, want := range []string{"has 29 cells; none was run", "compared   calls POST /charges", `the connection was cut after "POST /charges"`} {
-		if !r.Passed() || len(r.Cells) > 0 || !strings.Contains(r.String(), want) {
-			t.Fatalf("want %q:\n%s", want, r)
-		}
+	namesCall := func(c result.ListedCell) bool {
+		return c.Name() == "STORE/after/cut/1" && strings.Contains(c.Moment, "POST /charges") && strings.Contains(r.String(), c.Moment)
+	}
+	comparesCalls := func(s compare.Sink) bool {
+		return s.Name == compare.CallsSink.Named("POST /charges") && s.Method != compare.NotAtAll
+	}
+	if !r.Passed() || len(r.Cells) > 0 || len(r.Listed) != 29 || !slices.ContainsFunc(r.Listed, namesCall) || !slices.ContainsFunc(r.Compared, comparesCalls) {
+		t.Errorf("want 29 cells that have not run, and POST /charges as a call and as an output:\n%s", r)
 	}
 }

@@ -4,7 +4,6 @@
 package services
 
 import (
-	"strings"
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/testkit/simtest"
@@ -22,7 +21,7 @@ func TestServices(t *testing.T) {
 		d := designOf(seed)
 		s := sweepDesign(t, d, nil)
 		all := s.score()
-		if !d.StaysBroken && strings.Contains(s.String(), lateMoves) {
+		if !d.StaysBroken && s.movesLate() {
 			all.add(falseNote, "moved")
 		}
 		return s, all

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
@@ -28,25 +29,25 @@ func TestExcusesOfServices(t *testing.T) {
 		design     design
 		want       cell.Outcome
 		state      result.State
-		says       string
+		says       check
 	}{
-		{"an audit row excuses no loss", cut, design{style: style{Audit: true}, Sink: toTable, Key: true, OnFailure: skipsFailure}, cell.Lost, result.Failed, "failed, too"},
-		{"nor does a metric", "fatal", design{style: style{Metrics: namesFailure}, Sink: toTopic, OnFailure: skipsFailure}, cell.Lost, result.Failed, "failed, too"},
-		{"an audit row is printed", cut, design{style: style{Audit: true}, Sink: toTable, Key: true}, cell.ExactlyOnce, result.Passed, "is not compared (to fail for this: --forbid differs)"},
-		{"a dead letter has the value", cut, design{Sink: toTable, Key: true, OnFailure: movesFailure}, cell.Moved, result.Passed, "counts as moved"},
-		{"a balance lacks a dead letter", cut, design{Sink: toBalance, Key: true, OnFailure: movesFailure}, cell.Moved, result.Passed, "counts as moved"},
-		{"a dead letter fails", "dead-letter", design{OnBad: movesBad, SkipsDeadLetter: true, Key: true}, cell.Lost, result.Failed, ""},
+		{"an audit row excuses no loss", cut, design{style: style{Audit: true}, Sink: toTable, Key: true, OnFailure: skipsFailure}, cell.Lost, result.Failed, says(inReasons, "failed, too")},
+		{"nor does a metric", "fatal", design{style: style{Metrics: namesFailure}, Sink: toTopic, OnFailure: skipsFailure}, cell.Lost, result.Failed, says(inReasons, "failed, too")},
+		{"an audit row is printed", cut, design{style: style{Audit: true}, Sink: toTable, Key: true}, cell.ExactlyOnce, result.Passed, both(says(inNote(note.Differs), "is not compared"), mentions("--forbid differs"))},
+		{"a dead letter has the value", cut, design{Sink: toTable, Key: true, OnFailure: movesFailure}, cell.Moved, result.Passed, says(inNote(note.Differs), "counts as moved")},
+		{"a balance lacks a dead letter", cut, design{Sink: toBalance, Key: true, OnFailure: movesFailure}, cell.Moved, result.Passed, says(inNote(note.Differs), "counts as moved")},
+		{"a dead letter fails", "dead-letter", design{OnBad: movesBad, SkipsDeadLetter: true, Key: true}, cell.Lost, result.Failed, nil},
 
-		{"an invoice of 0 in a topic", cut, design{Sink: toTopic, Rate: 3, DefaultsRate: true, AtLeastOnce: true}, cell.WrongValue, result.Failed, "is 0, and"},
-		{"in --effects", cut, design{Sink: toFile, Key: true, Rate: 3, DefaultsRate: true}, cell.WrongValue, result.Failed, "do not go on with a default"},
-		{"in a call", cut, design{Key: true, Rate: 1, DefaultsRate: true}, cell.WrongValue, result.Failed, ""},
-		{"a count of attempts is printed", "fatal", design{style: style{Attempts: true}, Sink: toTopic}, cell.ExactlyOnce, result.Passed, "differs after a fault"},
+		{"an invoice of 0 in a topic", cut, design{Sink: toTopic, Rate: 3, DefaultsRate: true, AtLeastOnce: true}, cell.WrongValue, result.Failed, says(inText, "the amount is 0")},
+		{"in --effects", cut, design{Sink: toFile, Key: true, Rate: 3, DefaultsRate: true}, cell.WrongValue, result.Failed, says(inAdvice, "do not go on with a default")},
+		{"in a call", cut, design{Key: true, Rate: 1, DefaultsRate: true}, cell.WrongValue, result.Failed, nil},
+		{"a count of attempts is printed", "fatal", design{style: style{Attempts: true}, Sink: toTopic}, cell.ExactlyOnce, result.Passed, noted(note.Differs)},
 
-		{"at least once allows a repeated amount", "STORE/after/cut/2", design{Sink: toBalance, Rate: 3, AtLeastOnce: true}, cell.WrongValue, result.Passed, "repeated work explains it"},
+		{"at least once allows a repeated amount", "STORE/after/cut/2", design{Sink: toBalance, Rate: 3, AtLeastOnce: true}, cell.WrongValue, result.Passed, says(inNote(note.Differs), "repeated work explains it")},
 		{"also if it writes seconds after its last request", "fetch/after/sigterm",
-			design{Sink: toBalance, AtLeastOnce: true, Commits: never, Counts: true, Works: timedBatches, BatchSize: 5, FlushAfter: 2300 * time.Millisecond}, cell.WrongValue, result.Passed, "repeated work explains it"},
-		{"but not a lost one", "offset_commit/after/kill", design{Sink: toBalance, Rate: 3, AtLeastOnce: true, Commits: beforeWork}, cell.WrongValue, result.Failed, ""},
-		{"nor one that no repeat has written", cut, design{Sink: toTable, AtLeastOnce: true, AddsAtRetry: true}, cell.WrongValue, result.Failed, ""},
+			design{Sink: toBalance, AtLeastOnce: true, Commits: never, Counts: true, Works: timedBatches, BatchSize: 5, FlushAfter: 2300 * time.Millisecond}, cell.WrongValue, result.Passed, says(inNote(note.Differs), "repeated work explains it")},
+		{"but not a lost one", "offset_commit/after/kill", design{Sink: toBalance, Rate: 3, AtLeastOnce: true, Commits: beforeWork}, cell.WrongValue, result.Failed, nil},
+		{"nor one that no repeat has written", cut, design{Sink: toTable, AtLeastOnce: true, AddsAtRetry: true}, cell.WrongValue, result.Failed, nil},
 	} {
 		for language, s := range styles {
 			t.Run(c.name+" in "+language, func(t *testing.T) {
@@ -54,9 +55,10 @@ func TestExcusesOfServices(t *testing.T) {
 				d := plain(c.design)
 				d.style = s.with(d.style)
 				r := sweepDesign(t, d, only(c.cell+firstKind))
-				if len(r.Cells) != 1 || r.Cells[0].Outcome != c.want || r.State() != c.state || r.ledgers[0].isBroken() != (c.state == result.Failed) || !strings.Contains(r.String(), c.says) {
-					t.Errorf("want %s, %s, and %q:\n%s", c.want, c.state, c.says, r)
+				if len(r.Cells) != 1 || r.Cells[0].Outcome != c.want || r.State() != c.state || r.ledgers[0].isBroken() != (c.state == result.Failed) {
+					t.Errorf("want %s and %s:\n%s", c.want, c.state, r)
 				}
+				r.want(t, c.says)
 			})
 		}
 	}
@@ -72,20 +74,20 @@ func TestExcusesOfApplications(t *testing.T) {
 		design     appDesign
 		want       cell.Outcome
 		breaks     bool
-		says       string
+		says       check
 	}{
-		{"an audit row excuses no duplicate", after, appDesign{style: audit, Books: booksRows}, cell.Duplicated, true, ""},
-		{"nor a doubled balance", after, appDesign{style: audit, Books: booksBalance}, cell.WrongValue, true, ""},
-		{"a dead letter excuses no duplicate", "worker:offset_commit/before/kill", appDesign{Books: booksRows, OnFailure: movesFailure}, cell.Duplicated, true, ""},
-		{"an audit row excuses no loss", before, appDesign{style: audit, Books: booksRows, Idempotent: true, OnFailure: skipsFailure}, cell.Lost, true, "failed, too"},
-		{"a dead letter", before, appDesign{Books: booksBalance, Idempotent: true, Confirms: true, OnFailure: movesFailure}, cell.Moved, false, "counts as moved"},
-		{"a status", before, appDesign{Books: booksBalance, Idempotent: true, Confirms: true, OnFailure: recordsFailure}, cell.GivenUp, false, "has the status"},
-		{"a status in a new row", before, appDesign{Books: booksRows, Idempotent: true, OnFailure: recordsFailure}, cell.GivenUp, false, "has the status"},
-		{"a status in a new table", before, appDesign{Books: booksBalance, Idempotent: true, Pays: true, OnFailure: recordsFailure}, cell.GivenUp, false, "it is given up"},
-		{"a row stays as it was", before, appDesign{Books: booksRows, Idempotent: true, Confirms: true, OnFailure: skipsFailure}, cell.Lost, true, ""},
-		{"attempts of a worker", before, appDesign{style: style{Attempts: true}, Books: booksRows, Idempotent: true}, cell.ExactlyOnce, false, "differs after a fault"},
-		{"attempts of a relay", "relay:produce/before/fatal", appDesign{style: style{Attempts: true}, Marks: true}, cell.ExactlyOnce, false, "differs after a fault"},
-		{"an error inside status 200", "api:STORE/before/cut/POST-orders.1", appDesign{ErrorsIn200: clearsOK}, cell.ExactlyOnce, false, "(to fail for this: --forbid no-confirmation)"},
+		{"an audit row excuses no duplicate", after, appDesign{style: audit, Books: booksRows}, cell.Duplicated, true, nil},
+		{"nor a doubled balance", after, appDesign{style: audit, Books: booksBalance}, cell.WrongValue, true, nil},
+		{"a dead letter excuses no duplicate", "worker:offset_commit/before/kill", appDesign{Books: booksRows, OnFailure: movesFailure}, cell.Duplicated, true, nil},
+		{"an audit row excuses no loss", before, appDesign{style: audit, Books: booksRows, Idempotent: true, OnFailure: skipsFailure}, cell.Lost, true, says(inReasons, "failed, too")},
+		{"a dead letter", before, appDesign{Books: booksBalance, Idempotent: true, Confirms: true, OnFailure: movesFailure}, cell.Moved, false, says(inNote(note.Differs), "counts as moved")},
+		{"a status", before, appDesign{Books: booksBalance, Idempotent: true, Confirms: true, OnFailure: recordsFailure}, cell.GivenUp, false, says(inNote(note.GivenUp), "has the status")},
+		{"a status in a new row", before, appDesign{Books: booksRows, Idempotent: true, OnFailure: recordsFailure}, cell.GivenUp, false, says(inNote(note.GivenUp), "has the status")},
+		{"a status in a new table", before, appDesign{Books: booksBalance, Idempotent: true, Pays: true, OnFailure: recordsFailure}, cell.GivenUp, false, says(inNote(note.GivenUp), "it is given up")},
+		{"a row stays as it was", before, appDesign{Books: booksRows, Idempotent: true, Confirms: true, OnFailure: skipsFailure}, cell.Lost, true, nil},
+		{"attempts of a worker", before, appDesign{style: style{Attempts: true}, Books: booksRows, Idempotent: true}, cell.ExactlyOnce, false, noted(note.Differs)},
+		{"attempts of a relay", "relay:produce/before/fatal", appDesign{style: style{Attempts: true}, Marks: true}, cell.ExactlyOnce, false, noted(note.Differs)},
+		{"an error inside status 200", "api:STORE/before/cut/POST-orders.1", appDesign{ErrorsIn200: clearsOK}, cell.ExactlyOnce, false, mentions("--forbid " + note.NoConfirmation)},
 	} {
 		for language, s := range styles {
 			t.Run(c.name+" in "+language, func(t *testing.T) {
@@ -93,9 +95,10 @@ func TestExcusesOfApplications(t *testing.T) {
 				d := withOutbox(c.design)
 				d.style = s.with(d.style)
 				r := sweepApp(t, d, c.cell)
-				if len(r.Cells) != 1 || r.Cells[0].Outcome != c.want || r.Passed() == c.breaks || r.ledgers[0].isBroken() != c.breaks || !strings.Contains(r.String(), c.says) {
-					t.Errorf("want %s, breaks=%v, and %q:\n%s", c.want, c.breaks, c.says, r)
+				if len(r.Cells) != 1 || r.Cells[0].Outcome != c.want || r.Passed() == c.breaks || r.ledgers[0].isBroken() != c.breaks {
+					t.Errorf("want %s and breaks=%v:\n%s", c.want, c.breaks, r)
 				}
+				r.want(t, c.says)
 			})
 		}
 	}
@@ -126,7 +129,7 @@ func TestStatusWithoutFlag(t *testing.T) {
 		o := d.options(t, "worker:STORE/before/cut")
 		o.GivenUp = nil
 		r, isOpen := sweepModel(t, d, o), c.want == cell.Undecided
-		if r.Broken > 0 || r.Passed() == isOpen || r.Cells[0].Outcome != c.want || strings.Contains(r.String(), "use --given-up") != isOpen {
+		if r.Broken > 0 || r.Passed() == isOpen || r.Cells[0].Outcome != c.want || strings.Contains(strings.Join(inAdvice(r), "\n"), "--given-up") != isOpen {
 			t.Errorf("want %s:\n%s", c.want, r)
 		}
 	}
@@ -136,7 +139,7 @@ func TestStatusWithoutFlag(t *testing.T) {
 func TestUnjudgedAmount(t *testing.T) {
 	for onBad, want := range map[onBad]bool{dropsBatch: true, skipsBad: false} {
 		r := sweepDesign(t, plain(design{Sink: toBalance, AtLeastOnce: true, OnBad: onBad}), only("garbage"))
-		if strings.Contains(r.String(), "balances.cents differs after a fault") != want {
+		if r.notesDamage([]string{"balances"}) != want {
 			t.Errorf("want the note: %t\n%s", want, r)
 		}
 	}

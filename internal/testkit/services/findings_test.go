@@ -8,7 +8,7 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge/cause"
-	"github.com/fencepostmq/fencepost/internal/sweep/report"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
@@ -31,24 +31,25 @@ func TestOneFindingForEachMistake(t *testing.T) {
 	for name, c := range map[string]struct {
 		design design
 		want   []cause.Mistake
-		says   string
+		says   check
 	}{
-		"no unique key":               {design{Sink: toTable}, []cause.Mistake{cause.RepeatsWork, cause.RetriesWork}, "to do: make the effect idempotent"},
-		"that, and an exit at errors": {design{Sink: toTable, OnFailure: exitsAtFailure}, []cause.Mistake{cause.RepeatsWork}, "has 1 bug"},
-		"that, and a seek at errors":  {design{Sink: toTable, OnFailure: rewinds}, []cause.Mistake{cause.RepeatsWork, cause.RetriesWork}, "without a crash"},
-		"that and a start at the end": {design{Sink: toTable, Latest: true}, []cause.Mistake{cause.BeginsLate, cause.RepeatsWork, cause.RetriesWork}, "has 3 bugs"},
-		"a commit at the exit":        {design{Sink: toTable, Key: true, OnFailure: exitsAtFailure, CommitsAtExit: true}, []cause.Mistake{cause.CommitsEarly}, "while the program exited after a failure"},
-		"a relay that claims rows":    {design{Sink: toMarkedOutbox, RelayEvery: fetchWait, Key: true, ClaimsRows: true}, []cause.Mistake{cause.RelayDrops}, "also those that it has claimed"},
-		"a default after a failure":   {design{Sink: toTable, Key: true, Rate: 3, DefaultsRate: true}, []cause.Mistake{cause.GoesOnWrongly}, "work the record out again"},
+		"no unique key":               {design{Sink: toTable}, []cause.Mistake{cause.RepeatsWork, cause.RetriesWork}, nil},
+		"that, and an exit at errors": {design{Sink: toTable, OnFailure: exitsAtFailure}, []cause.Mistake{cause.RepeatsWork}, nil},
+		"that, and a seek at errors":  {design{Sink: toTable, OnFailure: rewinds}, []cause.Mistake{cause.RepeatsWork, cause.RetriesWork}, nil},
+		"that and a start at the end": {design{Sink: toTable, Latest: true}, []cause.Mistake{cause.BeginsLate, cause.RepeatsWork, cause.RetriesWork}, nil},
+		"a commit at the exit":        {design{Sink: toTable, Key: true, OnFailure: exitsAtFailure, CommitsAtExit: true}, []cause.Mistake{cause.CommitsEarly}, says(inText, "while the program exited after a failure")},
+		"a relay that claims rows":    {design{Sink: toMarkedOutbox, RelayEvery: fetchWait, Key: true, ClaimsRows: true}, []cause.Mistake{cause.RelayDrops}, says(inAdvice, "also those that it has claimed")},
+		"a default after a failure":   {design{Sink: toTable, Key: true, Rate: 3, DefaultsRate: true}, []cause.Mistake{cause.GoesOnWrongly}, says(inAdvice, "work the record out again")},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			r := sweepDesign(t, plain(c.design), nil)
 			wantMistakes(t, r, c.want...)
-			var junit strings.Builder
-			report.Write(&junit, r.Result, report.JUnit, report.Style{})
-			if !strings.Contains(r.String(), c.says) || strings.Count(junit.String(), "(bug ") < r.Broken {
-				t.Errorf("want %q, and a bug's number in each failure:\n%s\n%s", c.says, r, &junit)
+			r.want(t, c.says)
+			for _, broken := range r.Cells {
+				if broken.Breaks && !slices.ContainsFunc(broken.Problems, func(p result.Problem) bool { return p.IsBug() && p.Number > 0 }) {
+					t.Errorf("%s lacks the number of its bug:\n%s", broken.Name(), r)
+				}
 			}
 		})
 	}
@@ -60,9 +61,7 @@ func TestAdviceNamesNoGivenFlag(t *testing.T) {
 		o.Only, o.Wait, o.Promises = []string{"offset_commit/after/kill"}, 2*time.Second, []string{"ledger=at-least-once"}
 	})
 	wantMistakes(t, r, cause.CommitsEarly)
-	if f := r.Findings[0]; strings.Contains(f.Advice+f.Evidence, "use --") {
-		t.Errorf("the advice is %q, and the evidence %q", f.Advice, f.Evidence)
-	}
+	r.want(t, says(inAdvice, "it does not advise --wait or --expect"), says(inEvidence, "nor does the evidence"))
 }
 
 func TestDeadLetterWithoutGroup(t *testing.T) {
@@ -83,10 +82,11 @@ func TestProcessToChange(t *testing.T) {
 	}
 	skips := base
 	skips.OnFailure = skipsFailure
-	text := sweepApp(t, &skips, "worker:STORE/before/cut").String()
-	if !strings.Contains(text, `worker has left out "POST /book/balances/inbox"`) || !strings.Contains(text, "to do in worker: commit the offset only") || strings.Contains(text, "use --ignore") {
-		t.Error(text)
+	r = sweepApp(t, &skips, "worker:STORE/before/cut")
+	if wantMistakes(t, r, cause.CommitsEarly); r.Findings[0].Process != "worker" {
+		t.Errorf("want a finding about the worker:\n%s", r)
 	}
+	r.want(t, says(inReasons, `worker has left out "POST /book/balances/inbox"`), omits("--ignore"))
 }
 
 // TestCopyOfRelayIsNoRetry has one process, whose relay fails to mark a row. Its consumer gets the record twice, and retries nothing.
@@ -94,41 +94,44 @@ func TestCopyOfRelayIsNoRetry(t *testing.T) {
 	tier.Need(t, tier.EndToEnd)
 	d := appDesign{Flow: viaOutbox, PollEvery: 5 * time.Second, Marks: true, Books: booksBalance, Commits: afterRecord, OnFailure: retries, WorkTime: 300 * time.Millisecond, Orders: 3}
 	r := sweepApp(t, &d, "STORE/before/outage/POST-orders.2")
-	if wantMistakes(t, r, cause.RepeatsWork); !strings.Contains(r.Findings[0].Advice, "a record may come again") {
-		t.Error(r)
-	}
+	r.want(t, findsOnly(cause.RepeatsWork), says(inAdvice, "a record may come again"))
 }
 
 func TestChangesOfFindings(t *testing.T) {
 	tier.Need(t, tier.EndToEnd)
+	const sigterm = "fetch/after/sigterm/first"
+	isFixed := holds("a fix at SIGTERM", func(s *swept) bool { return slices.Contains(s.Changes.Findings[0].Fixed, sigterm) })
+	hasSpread := holds("a spread to SIGTERM", func(s *swept) bool { return slices.Contains(s.Changes.Findings[0].Spread, sigterm) })
+	lacksNote := holds("the block to be gone", func(s *swept) bool { return slices.Contains(s.Changes.NotesGone, note.Blocked) })
 	for name, c := range map[string]struct {
 		before, after design
 		only          []string
 		status        result.Status
-		says          string
+		says          check
 	}{
-		"one mistake with three kinds of trouble": {design{Sink: toTable, OnFailure: exitsAtFailure}, design{Sink: toTable, OnFailure: exitsAtFailure}, nil, result.StillThere, "has no new bug; 1 is still there"},
-		"the same, corrected":                     {design{Sink: toTable, OnFailure: exitsAtFailure}, design{Sink: toTable, Key: true}, nil, result.BugGone, "has no new bug; 1 is gone"},
+		"one mistake with three kinds of trouble": {design{Sink: toTable, OnFailure: exitsAtFailure}, design{Sink: toTable, OnFailure: exitsAtFailure}, nil, result.StillThere, nil},
+		"the same, corrected":                     {design{Sink: toTable, OnFailure: exitsAtFailure}, design{Sink: toTable, Key: true}, nil, result.BugGone, nil},
 		"a dead letter": {
-			design{Key: true, OnBad: movesBad, SkipsDeadLetter: true}, design{Key: true, OnBad: movesBad}, []string{"dead-letter"}, result.BugGone, "1 is gone",
+			design{Key: true, OnBad: movesBad, SkipsDeadLetter: true}, design{Key: true, OnBad: movesBad}, []string{"dead-letter"}, result.BugGone, nil,
 		},
 		"a part is corrected": {
 			design{Sink: toTable, Commits: timerDone, CommitEvery: 5 * time.Second}, design{Sink: toTable, Commits: timerDone, CommitEvery: 5 * time.Second, Graceful: true}, []string{"kill", "sigterm"},
-			result.StillThere, "it no longer shows in fetch/after/sigterm/first",
+			result.StillThere, both(isFixed, says(inSummary, "it no longer shows in fetch/after/sigterm/first")),
 		},
 		"it spreads to SIGTERM": {
 			design{Key: true, Commits: beforeWork, WorkTime: time.Second, Graceful: true}, design{Key: true, Commits: beforeWork, WorkTime: time.Second}, []string{"kill", "sigterm"},
-			result.StillThere, "it has spread to fetch/after/sigterm/first",
+			result.StillThere, both(hasSpread, says(inSummary, "it has spread to fetch/after/sigterm/first")),
 		},
-		"a note": {design{Sink: toTable, OnBad: stopsAtBad}, design{Sink: toTable}, []string{"STORE/after/kill", "garbage"}, result.StillThere, "notes gone"},
+		"a note": {design{Sink: toTable, OnBad: stopsAtBad}, design{Sink: toTable}, []string{"STORE/after/kill", "garbage"}, result.StillThere, both(lacksNote, says(inSummary, "notes gone"))},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			file := saved(t, sweepDesign(t, plain(c.before), only(c.only...)))
 			r := sweepDesign(t, plain(c.after), func(o *sweep.Options) { o.Only, o.Earlier = c.only, file })
-			if !r.Passed() || r.Changes.Count(c.status) != 1 || !strings.Contains(r.String(), c.says) {
-				t.Errorf("want a pass with one finding that is %s, and %q:\n%s", c.status, c.says, r)
+			if !r.Passed() || r.Changes.Count(c.status) != 1 {
+				t.Errorf("want a pass with one finding that is %s:\n%s", c.status, r)
 			}
+			r.want(t, c.says)
 		})
 	}
 }
@@ -148,7 +151,7 @@ func TestRepeatWithoutItsCell(t *testing.T) {
 		t.Errorf("the error is %q", r.Error)
 	}
 	r := sweepDesign(t, plain(design{Key: true}), only("produce/before/fatal/first", "garbage"))
-	if report := r.String(); !r.Passed() || !strings.Contains(report, "1 untested part") || !strings.Contains(report, again) {
-		t.Errorf("beside a cell that is left:\n%s", report)
+	if !r.Passed() || len(r.Untested) != 1 || !strings.Contains(r.Untested[0]+r.Remedies[r.Untested[0]], "--only") {
+		t.Errorf("beside a cell that is left, want an untested part that names --only:\n%s", r)
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/ended"
 	"github.com/fencepostmq/fencepost/internal/sweep"
+	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/report"
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
@@ -76,9 +77,10 @@ func TestOneHandlerHasNoFurtherCells(t *testing.T) {
 	d := table
 	d.handlers = handlers{Handlers: 1, handlerOf: make([]int, 12)}
 	r := sweepDesign(t, plain(d), func(o *sweep.Options) { o.List = true })
-	if len(r.Kinds) != 1 || r.Kinds[0].Cells != len(r.Listed) || strings.Contains(strings.Join(r.names(), " "), "@") || !strings.Contains(r.String(), "each value of customer") {
+	if len(r.Kinds) != 1 || r.Kinds[0].Cells != len(r.Listed) || strings.Contains(strings.Join(r.names(), " "), "@") {
 		t.Error(r)
 	}
+	r.want(t, says(inNotTried, "each value of customer"))
 	if r = sweepDesign(t, plain(d), func(o *sweep.Options) { o.List, o.MaxKinds = true, 12 }); len(r.Kinds) != len(customers) {
 		t.Errorf("with --max-kinds, want a kind for each customer:\n%s", r)
 	}
@@ -87,18 +89,16 @@ func TestOneHandlerHasNoFurtherCells(t *testing.T) {
 func TestKindsBeyondTheLimit(t *testing.T) {
 	d := withHandlers(table, byField, true, 2, skips)
 	r := sweepDesign(t, d, func(o *sweep.Options) { o.Only, o.MaxKinds = []string{"cut"}, 2 })
-	if head := r.headline(t); !r.Passed() || !strings.Contains(head, "but orders type=amended") || !strings.Contains(head, `no fault hit "POST /insert/ledger_amended"`) || !strings.Contains(r.String(), "only 2 get cells (use --max-kinds ") {
-		t.Error(r)
-	}
+	wantUntested(t, r, `orders type=amended has no cell, and no fault hit "POST /insert/ledger_amended"`)
+	r.want(t, mentions("--max-kinds 3"))
 }
 
 func TestKindWithoutWork(t *testing.T) {
 	d := table
 	d.Filters = true
 	r := sweepDesign(t, plain(d), only("STORE/before/cut"))
-	if wantUntested(t, r, "orders test=true got no cell"); !strings.Contains(r.String(), `table ledger, by number (1 each for 10 of 12 records)`) {
-		t.Error(r)
-	}
+	wantUntested(t, r, "orders test=true got no cell")
+	r.want(t, countsOneEach(compare.TableSink.Named("ledger"), 10), says(inCompared, "1 each for 10 of 12 records"))
 }
 
 func TestShardsOfKinds(t *testing.T) {
@@ -176,12 +176,15 @@ func TestGridOfKinds(t *testing.T) {
 		{Name: "STORE/before/cut/1@orders-6", Phase: "before", Fault: "cut", Outcome: cell.Lost, Breaks: true},
 		{Name: "STORE/after/cut/1@orders-6", Phase: "after", Fault: "cut", Outcome: cell.ExactlyOnce},
 	}
-	if !slices.Equal(refunded.Steps[0].Cells, want) || !strings.Contains(r.String(), `orders type=refunded (2 records): 2 faults at line 1; writes table "ledger"`) {
+	if !slices.Equal(refunded.Steps[0].Cells, want) || refunded.Label != "orders type=refunded" || refunded.Count != 2 || refunded.Cells != 2 {
 		t.Errorf("%+v\n%s", refunded, r)
+	}
+	if len(refunded.Writes) != 1 || !strings.Contains(refunded.Writes[0], "ledger") || refunded.Line != 1 {
+		t.Errorf("want line 1, and a write to the ledger: %+v", refunded)
 	}
 	var page strings.Builder
 	report.Write(&page, r.Result, report.HTML, report.Style{})
-	if strings.Count(page.String(), `class="untried">gap`) != 2 || !strings.Contains(page.String(), `<span class="mark bad" title="STORE/before/cut/1@orders-6: lost">lost</span>`) {
+	if strings.Count(page.String(), `class="untried"`) != 2 || !strings.Contains(page.String(), `<span class="mark bad" title="STORE/before/cut/1@orders-6: lost">lost</span>`) {
 		t.Errorf("want a gap for the kill of each further kind, and the loss:\n%s", &page)
 	}
 }
@@ -197,7 +200,5 @@ func TestKindThatIsMoved(t *testing.T) {
 // TestKindThatWaitsForABatch has a record that is written only if it is fed alone.
 func TestKindThatWaitsForABatch(t *testing.T) {
 	tier.Need(t, tier.EndToEnd)
-	if r := sweepDesign(t, designOf(2000982), only("STORE/after/cut")); !r.Passed() || !strings.Contains(r.headline(t), "like line 12 got no cell") {
-		t.Error(r)
-	}
+	wantUntested(t, sweepDesign(t, designOf(2000982), only("STORE/after/cut")), "like line 12 got no cell")
 }

@@ -7,6 +7,8 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep"
+	"github.com/fencepostmq/fencepost/internal/sweep/judge/cause"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/play/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
 )
@@ -36,7 +38,8 @@ func rejectsCommit(t *testing.T, code string, nth int) func(*world, stage.Launch
 }
 
 func TestLostCommits(t *testing.T) {
-	const s, staysOut, expired = time.Second, "the member never joined its group again", "its commits have a retention time of 0 ms"
+	const s = time.Second
+	staysOut, expired := finds(cause.StaysOut), finds(cause.ExpiresOffsets)
 	graceful := design{Graceful: true}
 	for name, c := range map[string]struct {
 		design design
@@ -44,21 +47,21 @@ func TestLostCommits(t *testing.T) {
 		cell   string
 		want   cell.Outcome
 		state  result.State
-		says   string
+		says   check
 	}{
 		"a member never joins again":      {graceful, joinsAfter(time.Hour), "rebalance", cell.Duplicated, result.Failed, staysOut},
-		"its work is idempotent":          {design{Key: true}, joinsAfter(time.Hour), "rebalance", cell.ExactlyOnce, result.Passed, "never joins its group again"},
-		"it may repeat work":              {design{AtLeastOnce: true}, joinsAfter(time.Hour), "rebalance", cell.Duplicated, result.Passed, "never joins its group again"},
-		"a member joins after a minute":   {graceful, joinsAfter(60 * s), "rebalance", cell.ExactlyOnce, result.Passed, "not never join"},
-		"it joins after the sweep's wait": {graceful, joinsAfter(72 * s), "rebalance", cell.Duplicated, result.Undecided, "Kafka would have waited 5m0s"},
-		"it joins, and commits no more":   {graceful, stopsCommits, "rebalance", cell.Duplicated, result.Failed, "never committed after the rebalance"},
-		"it commits on a slow timer":      {design{Commits: timerDone, CommitEvery: 30 * s, Graceful: true}, joinsAfter(0), "rebalance", cell.ExactlyOnce, result.Passed, ""},
-		"the last commit is rejected":     {design{}, rejectsCommit(t, "UNKNOWN_SERVER_ERROR", 12), "backlog", cell.Duplicated, result.Failed, "rejected with UNKNOWN_SERVER_ERROR"},
-		"a later commit makes up for it":  {design{}, rejectsCommit(t, "UNKNOWN_SERVER_ERROR", 11), "backlog", cell.ExactlyOnce, result.Passed, ""},
-		"the client repeats it":           {design{}, rejectsCommit(t, "COORDINATOR_LOAD_IN_PROGRESS", 12), "backlog", cell.ExactlyOnce, result.Passed, ""},
+		"its work is idempotent":          {design{Key: true}, joinsAfter(time.Hour), "rebalance", cell.ExactlyOnce, result.Passed, says(inNote(note.Rebalance), "never joins its group again")},
+		"it may repeat work":              {design{AtLeastOnce: true}, joinsAfter(time.Hour), "rebalance", cell.Duplicated, result.Passed, says(inNote(note.Rebalance), "never joins its group again")},
+		"a member joins after a minute":   {graceful, joinsAfter(60 * s), "rebalance", cell.ExactlyOnce, result.Passed, notNoted(note.Rebalance)},
+		"it joins after the sweep's wait": {graceful, joinsAfter(72 * s), "rebalance", cell.Duplicated, result.Undecided, says(inDoubt, "Kafka would have waited 5m0s")},
+		"it joins, and commits no more":   {graceful, stopsCommits, "rebalance", cell.Duplicated, result.Failed, both(finds(cause.DropsCommit), says(inText, "never committed after the rebalance"))},
+		"it commits on a slow timer":      {design{Commits: timerDone, CommitEvery: 30 * s, Graceful: true}, joinsAfter(0), "rebalance", cell.ExactlyOnce, result.Passed, nil},
+		"the last commit is rejected":     {design{}, rejectsCommit(t, "UNKNOWN_SERVER_ERROR", 12), "backlog", cell.Duplicated, result.Failed, both(finds(cause.DropsCommit), mentions("UNKNOWN_SERVER_ERROR"))},
+		"a later commit makes up for it":  {design{}, rejectsCommit(t, "UNKNOWN_SERVER_ERROR", 11), "backlog", cell.ExactlyOnce, result.Passed, nil},
+		"the client repeats it":           {design{}, rejectsCommit(t, "COORDINATOR_LOAD_IN_PROGRESS", 12), "backlog", cell.ExactlyOnce, result.Passed, nil},
 		"expired offsets repeat work":     {graceful, retains(0), "sigterm", cell.Duplicated, result.Failed, expired},
 		"expired offsets skip records":    {design{Graceful: true, Latest: true}, retains(0), "sigterm", cell.Lost, result.Failed, expired},
-		"offsets stay for a day":          {graceful, retains((24 * time.Hour).Milliseconds()), "sigterm", cell.ExactlyOnce, result.Passed, "not retention"},
+		"offsets stay for a day":          {graceful, retains((24 * time.Hour).Milliseconds()), "sigterm", cell.ExactlyOnce, result.Passed, omits("retention")},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -69,7 +72,7 @@ func TestLostCommits(t *testing.T) {
 			if len(r.Cells) != 1 || r.Cells[0].Outcome != c.want || r.State() != c.state {
 				t.Fatalf("want one cell that is %s, and %s:\n%s", c.want, c.state, r)
 			}
-			wantText(t, r, c.says)
+			r.want(t, c.says)
 		})
 	}
 }
@@ -78,10 +81,10 @@ func TestLostCommitsOfApplication(t *testing.T) {
 	for name, c := range map[string]struct {
 		change func(*world, stage.Launch)
 		cell   string
-		says   string
+		says   check
 	}{
-		"a member never joins again": {joinsAfter(time.Hour), "rebalance", "the member never joined its group again"},
-		"expired offsets":            {retains(0), "offset_commit/after/kill", "its commits have a retention time of 0 ms"},
+		"a member never joins again": {joinsAfter(time.Hour), "rebalance", finds(cause.StaysOut)},
+		"expired offsets":            {retains(0), "offset_commit/after/kill", finds(cause.ExpiresOffsets)},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -92,7 +95,7 @@ func TestLostCommitsOfApplication(t *testing.T) {
 			if r.State() != result.Failed {
 				t.Fatal(r)
 			}
-			wantText(t, r, c.says)
+			r.want(t, c.says)
 		})
 	}
 }

@@ -155,24 +155,25 @@ func TestResent(t *testing.T) {
 		name              string
 		design            design
 		hasNote, restarts bool
-		says              string
+		says              check
 	}{
-		{"a transaction does not help", design{Commits: inTransaction, Sink: toTopic}, true, false, `second effect in topic "invoices"`},
-		{"a balance grows", design{Sink: toBalance, Key: true, AddsAgain: true}, true, true, `second effect in table "balances"`},
-		{"a key drops the copy", design{Sink: toTable, Key: true}, false, true, "an event that is sent again"},
-		{"the effect waits for a timer", design{Sink: toTable, Works: timedBatches, BatchSize: 50, FlushAfter: 10 * fetchWait}, true, false, ""},
-		{"the effect waits for the stop", design{Sink: toTable, Works: timedBatches, BatchSize: 4, FlushAfter: 99 * fetchWait, Graceful: true}, true, false, ""},
-		{"the copy does not fill a batch", design{Sink: toTable, Works: fullBatches, BatchSize: 2}, false, true, ""},
-		{"the program holds its commit back", design{Sink: toTable, Key: true, Commits: timerDone, CommitEvery: 60 * fetchWait}, false, false, ""},
-		{"the restart repeats the input", design{Sink: toBalance, Key: true, AddsAgain: true, Commits: never}, true, true, "has also read its input again"},
-		{"the copy blocks it", design{Sink: toTable, Key: true, RejectsRepeat: true, OnFailure: exitsAtFailure}, true, true, "blocks its partition"},
+		{"a transaction does not help", design{Commits: inTransaction, Sink: toTopic}, true, false, says(inNote(note.Resent), `second effect in topic "invoices"`)},
+		{"a balance grows", design{Sink: toBalance, Key: true, AddsAgain: true}, true, true, says(inNote(note.Resent), `second effect in table "balances"`)},
+		{"a key drops the copy", design{Sink: toTable, Key: true}, false, true, says(inTried, "an event that is sent again")},
+		{"the effect waits for a timer", design{Sink: toTable, Works: timedBatches, BatchSize: 50, FlushAfter: 10 * fetchWait}, true, false, nil},
+		{"the effect waits for the stop", design{Sink: toTable, Works: timedBatches, BatchSize: 4, FlushAfter: 99 * fetchWait, Graceful: true}, true, false, nil},
+		{"the copy does not fill a batch", design{Sink: toTable, Works: fullBatches, BatchSize: 2}, false, true, nil},
+		{"the program holds its commit back", design{Sink: toTable, Key: true, Commits: timerDone, CommitEvery: 60 * fetchWait}, false, false, nil},
+		{"the restart repeats the input", design{Sink: toBalance, Key: true, AddsAgain: true, Commits: never}, true, true, says(inText, "has also read its input again")},
+		{"the copy blocks it", design{Sink: toTable, Key: true, RejectsRepeat: true, OnFailure: exitsAtFailure}, true, true, says(inNote(note.Resent), "blocks its partition")},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
 			s := sweepDesign(t, plain(c.design), only("resent"))
-			if !s.Passed() || hasNote(s, note.Resent) != c.hasNote || (s.Cells[0].Restarts > 0) != c.restarts || !strings.Contains(s.String(), c.says) {
-				t.Errorf("want a pass with %q; note: %t, restart: %t:\n%s", c.says, c.hasNote, c.restarts, s)
+			if !s.Passed() || hasNote(s, note.Resent) != c.hasNote || (s.Cells[0].Restarts > 0) != c.restarts {
+				t.Errorf("want a pass; note: %t, restart: %t:\n%s", c.hasNote, c.restarts, s)
 			}
+			s.want(t, c.says)
 		})
 	}
 }
@@ -205,20 +206,21 @@ func TestEqualRecords(t *testing.T) {
 		name, cell      string
 		design          design
 		passes, hasNote bool
-		says            string
+		says            check
 	}{
-		{"once", "kill", design{Sink: toTable, Key: true}, true, false, repeats + `adds no output to table "ledger"`},
-		{"twice", "kill", design{Sink: toTopic, Commits: inTransaction}, true, true, repeats + `has a second effect in topic "invoices"`},
-		{"twice, as is allowed", "kill", design{Sink: toTopic, AtLeastOnce: true}, true, false, repeats + "has a second effect"},
-		{"the copy waits behind a bad record", "garbage", design{Sink: toTopic, Commits: inTransaction, OnBad: stopsAtBad}, true, true, "blocks its partition"},
-		{"a duplicate is named", "offset_commit/before/kill" + firstKind, design{Sink: toTopic, Commits: timerDone, CommitEvery: 10 * fetchWait}, false, true, `"o-04"`},
+		{"once", "kill", design{Sink: toTable, Key: true}, true, false, says(inWithoutFaults, repeats+`adds no output to table "ledger"`)},
+		{"twice", "kill", design{Sink: toTopic, Commits: inTransaction}, true, true, says(inWithoutFaults, repeats+`has a second effect in topic "invoices"`)},
+		{"twice, as is allowed", "kill", design{Sink: toTopic, AtLeastOnce: true}, true, false, says(inWithoutFaults, repeats+"has a second effect")},
+		{"the copy waits behind a bad record", "garbage", design{Sink: toTopic, Commits: inTransaction, OnBad: stopsAtBad}, true, true, noted(note.Blocked)},
+		{"a duplicate is named", "offset_commit/before/kill" + firstKind, design{Sink: toTopic, Commits: timerDone, CommitEvery: 10 * fetchWait}, false, true, mentions(`"o-04"`)},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
 			s := sweepDesign(t, plain(c.design), func(o *sweep.Options) { o.Only = []string{c.cell}; repeatLines(t, o) })
-			if s.Passed() != c.passes || hasNote(s, note.Resent) != c.hasNote || !strings.Contains(s.String(), c.says) || len(s.Untested)+s.Undecided > 0 {
-				t.Errorf("want %q; pass: %t, note: %t:\n%s", c.says, c.passes, c.hasNote, s)
+			if s.Passed() != c.passes || hasNote(s, note.Resent) != c.hasNote || len(s.Untested)+s.Undecided > 0 {
+				t.Errorf("want pass: %t, note: %t:\n%s", c.passes, c.hasNote, s)
 			}
+			s.want(t, c.says)
 			if !c.passes && !slices.Contains(s.Findings[0].Names, "o-04") {
 				t.Errorf("the bug names %q", s.Findings[0].Names)
 			}

@@ -10,6 +10,8 @@ import (
 	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/ended"
 	"github.com/fencepostmq/fencepost/internal/sweep"
+	"github.com/fencepostmq/fencepost/internal/sweep/judge/cause"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
@@ -33,91 +35,102 @@ func only(patterns ...string) func(*sweep.Options) {
 // TestRules has a service for each rule of the manual, in the cell that needs the rule.
 func TestRules(t *testing.T) {
 	const s = time.Second
+	losesDeadLetter := func(sink string) check {
+		return holds("a lost dead letter in "+sink, func(s *swept) bool {
+			return s.hasFinding(func(f result.Finding) bool {
+				return f.Mistake == cause.DropsDeadLetter && strings.Contains(f.Text, sink)
+			})
+		})
+	}
+	losesRange := holds("the loss of o-02 to o-11", func(s *swept) bool {
+		return s.Findings[0].Records == 10 && s.Findings[0].Names[0] == "o-02" && strings.Contains(s.Findings[0].Text, "o-11")
+	})
 	for _, c := range []struct {
 		name, cell string
 		design     design
 		want       cell.Outcome
 		state      result.State
-		says       string
+		says       check
 	}{
-		{"a second group commits what the first has not done", "garbage", design{Counts: true, OnBad: stopsAtBad, Key: true}, cell.Blocked, result.Passed, ""},
-		{"the same after a failed call", "STORE/before/cut/1", design{Counts: true, OnFailure: retriesLater, RetryAfter: 8 * s, Key: true}, cell.ExactlyOnce, result.Passed, ""},
-		{"only the second group commits, and the next start fetches below that", "garbage", design{Counts: true, Commits: never, OnBad: stopsAtBad, Key: true}, cell.Blocked, result.Passed, "blocks its partition"},
+		{"a second group commits what the first has not done", "garbage", design{Counts: true, OnBad: stopsAtBad, Key: true}, cell.Blocked, result.Passed, nil},
+		{"the same after a failed call", "STORE/before/cut/1", design{Counts: true, OnFailure: retriesLater, RetryAfter: 8 * s, Key: true}, cell.ExactlyOnce, result.Passed, nil},
+		{"only the second group commits, and the next start fetches below that", "garbage", design{Counts: true, Commits: never, OnBad: stopsAtBad, Key: true}, cell.Blocked, result.Passed, noted(note.Blocked)},
 		{"it commits so rarely that the run ends before the block is certain", "empty-object",
-			design{Commits: timerDone, CommitEvery: 30 * time.Second, Startup: 7 * time.Second, OnBad: stopsAtBad, Sink: toTable, Key: true, Partitions: 3}, cell.Blocked, result.Passed, "blocks its partition"},
+			design{Commits: timerDone, CommitEvery: 30 * time.Second, Startup: 7 * time.Second, OnBad: stopsAtBad, Sink: toTable, Key: true, Partitions: 3}, cell.Blocked, result.Passed, noted(note.Blocked)},
 		{"it is blocked, and only a run without faults shows that it needs no full batch", "garbage",
-			design{Startup: 33 * s, OnBad: stopsAtBad, Sink: toTable, Key: true, Graceful: true, Records: 11, Partitions: 2}, cell.Blocked, result.Passed, "blocks its partition"},
+			design{Startup: 33 * s, OnBad: stopsAtBad, Sink: toTable, Key: true, Graceful: true, Records: 11, Partitions: 2}, cell.Blocked, result.Passed, noted(note.Blocked)},
 		{"it is blocked after writing a lone record that two groups have fetched", "empty-object",
 			design{Counts: true, Works: timedBatches, BatchSize: 4, FlushAfter: 4 * s, Startup: 36 * s, OnBad: stopsAtBad, Sink: toTable, Key: true, Graceful: true, Records: 15, Partitions: 3},
-			cell.Blocked, result.Passed, "blocks its partition"},
+			cell.Blocked, result.Passed, noted(note.Blocked)},
 		{"the second group has committed all while the first is still at work", "garbage",
-			design{Counts: true, Commits: never, Sink: toBalance, WorkTime: 300 * time.Millisecond, Graceful: true, AtLeastOnce: true, Records: 14, Partitions: 2}, cell.ExactlyOnce, result.Passed, ""},
-		{"only the second group commits", "garbage", design{Counts: true, Commits: never, Latest: true, OnBad: stopsAtBad, Key: true}, cell.Undecided, result.Undecided, "never commits"},
+			design{Counts: true, Commits: never, Sink: toBalance, WorkTime: 300 * time.Millisecond, Graceful: true, AtLeastOnce: true, Records: 14, Partitions: 2}, cell.ExactlyOnce, result.Passed, nil},
+		{"only the second group commits", "garbage", design{Counts: true, Commits: never, Latest: true, OnBad: stopsAtBad, Key: true}, cell.Undecided, result.Undecided, says(inText, "never commits")},
 
-		{"a retry after 12 s", "STORE/before/cut/1", design{OnFailure: retriesLater, RetryAfter: 12 * s, Key: true}, cell.ExactlyOnce, result.Passed, ""},
-		{"ten attempts heal a cut", "STORE/before/cut/1", design{OnFailure: skipsFailure, Retries: 9, Key: true}, cell.ExactlyOnce, result.Passed, ""},
-		{"but no outage", "STORE/before/outage", design{OnFailure: skipsFailure, Retries: 9, Key: true}, cell.Lost, result.Failed, "after several attempts had failed"},
-		{"a commit on a timer does not end it", "STORE/before/outage", design{OnFailure: retriesAside, RetryAfter: s / 2, Key: true}, cell.Lost, result.Failed, "a kill"},
-		{"a backoff outlasts it", "STORE/before/outage", design{OnFailure: retriesLater, RetryAfter: 3 * s, Key: true}, cell.ExactlyOnce, result.Passed, "a longer outage"},
-		{"a dead letter after the last attempt", "STORE/before/outage", design{Sink: toTable, OnFailure: movesFailure, Retries: 2, Key: true}, cell.Moved, result.Passed, ""},
-		{"a retry after a minute", "STORE/before/cut/1", design{OnFailure: retriesLater, RetryAfter: 60 * s, Key: true}, cell.ExactlyOnce, result.Passed, ""},
-		{"a retry after 90 s", "STORE/before/cut/1", design{OnFailure: retriesLater, RetryAfter: 90 * s, Key: true}, cell.Stalled, result.Undecided, "if it retries later"},
-		{"a retry after 3 s charges twice", "STORE/after/cut/1", design{Works: inPool, OnFailure: retriesLater, RetryAfter: 3 * s}, cell.Duplicated, result.Failed, "after a call had failed"},
-		{"so does a restart", "STORE/after/cut/1", design{Works: inPool, OnFailure: staysStuck}, cell.Duplicated, result.Failed, "read again"},
-		{"an error inside status 200", "response", design{HasResponse: true, IgnoresBody: true, Key: true}, cell.Lost, result.Failed, "status 200 of --response"},
-		{"it reads the body", "STORE/before/response/1", design{HasResponse: true, Works: timedBatches, BatchSize: 4, FlushAfter: 5 * s, Key: true}, cell.ExactlyOnce, result.Passed, ""},
-		{"a retry from memory", "STORE/before/cut/1", design{OnFailure: retriesAside, RetryAfter: 3 * s, Key: true}, cell.Lost, result.Failed, "after a kill, a restart, a silence of 5s and SIGTERM"},
+		{"a retry after 12 s", "STORE/before/cut/1", design{OnFailure: retriesLater, RetryAfter: 12 * s, Key: true}, cell.ExactlyOnce, result.Passed, nil},
+		{"ten attempts heal a cut", "STORE/before/cut/1", design{OnFailure: skipsFailure, Retries: 9, Key: true}, cell.ExactlyOnce, result.Passed, nil},
+		{"but no outage", "STORE/before/outage", design{OnFailure: skipsFailure, Retries: 9, Key: true}, cell.Lost, result.Failed, says(inText, "after several attempts had failed")},
+		{"a commit on a timer does not end it", "STORE/before/outage", design{OnFailure: retriesAside, RetryAfter: s / 2, Key: true}, cell.Lost, result.Failed, says(inEvidence, "the loss has outlasted a kill")},
+		{"a backoff outlasts it", "STORE/before/outage", design{OnFailure: retriesLater, RetryAfter: 3 * s, Key: true}, cell.ExactlyOnce, result.Passed, says(inNotTried, "a longer outage")},
+		{"a dead letter after the last attempt", "STORE/before/outage", design{Sink: toTable, OnFailure: movesFailure, Retries: 2, Key: true}, cell.Moved, result.Passed, nil},
+		{"a retry after a minute", "STORE/before/cut/1", design{OnFailure: retriesLater, RetryAfter: 60 * s, Key: true}, cell.ExactlyOnce, result.Passed, nil},
+		{"a retry after 90 s", "STORE/before/cut/1", design{OnFailure: retriesLater, RetryAfter: 90 * s, Key: true}, cell.Stalled, result.Undecided, says(inAdvice, "if it retries later")},
+		{"a retry after 3 s charges twice", "STORE/after/cut/1", design{Works: inPool, OnFailure: retriesLater, RetryAfter: 3 * s}, cell.Duplicated, result.Failed, both(finds(cause.RetriesWork), says(inText, "after a call had failed"))},
+		{"so does a restart", "STORE/after/cut/1", design{Works: inPool, OnFailure: staysStuck}, cell.Duplicated, result.Failed, finds(cause.RepeatsWork)},
+		{"an error inside status 200", "response", design{HasResponse: true, IgnoresBody: true, Key: true}, cell.Lost, result.Failed, says(inStory, "status 200 of --response")},
+		{"it reads the body", "STORE/before/response/1", design{HasResponse: true, Works: timedBatches, BatchSize: 4, FlushAfter: 5 * s, Key: true}, cell.ExactlyOnce, result.Passed, nil},
+		{"a retry from memory", "STORE/before/cut/1", design{OnFailure: retriesAside, RetryAfter: 3 * s, Key: true}, cell.Lost, result.Failed, says(inEvidence, "after a kill, a restart, a silence of 5s and SIGTERM")},
 
-		{"a skip without commits", "produce/before/fatal", design{Sink: toTopic, Commits: never, OnFailure: skipsFailure, AtLeastOnce: true}, cell.Stalled, result.Undecided, "skipped a record"},
-		{"a relay that is stuck", "fatal", design{Sink: toOutbox, RelayEvery: s / 2, OnFailure: staysStuck, Key: true}, cell.Stalled, result.Undecided, ""},
-		{"the same with rows that stay", "fatal", design{Sink: toMarkedOutbox, RelayEvery: s / 2, OnFailure: staysStuck, Key: true}, cell.Stalled, result.Undecided, ""},
-		{"a relay that never gets its turn", "garbage", design{Sink: toOutbox, RelayEvery: 2 * s, OnBad: exitsAtBad, Key: true}, cell.Blocked, result.Passed, `wait in table "outbox"`},
-		{"a relay that skips a row", "fatal", design{Sink: toOutbox, RelayEvery: s / 2, OnFailure: skipsFailure, Key: true}, cell.Lost, result.Failed, "a restart"},
-		{"a slow relay", "backlog", design{Sink: toMarkedOutbox, RelayEvery: 5 * s, Key: true}, cell.ExactlyOnce, result.Passed, `topic invoices, by number (1 for each record)`},
-		{"two relays without a lock", "side-by-side", design{Sink: toOutbox, RelayEvery: s, RunsTwice: true, SharesOutbox: true, Key: true}, cell.Duplicated, result.Failed, "the note doubled is forbidden"},
-		{"two relays with a leader", "side-by-side", design{Sink: toOutbox, RelayEvery: s, RunsTwice: true, Partitions: 2, Key: true}, cell.ExactlyOnce, result.Passed, ""},
-		{"two instances that commit late", "side-by-side", design{Commits: timerDone, CommitEvery: 30 * s, RunsTwice: true, Partitions: 2, AtLeastOnce: true}, cell.ExactlyOnce, result.Passed, ""},
-		{"two instances without a group", "side-by-side", design{Assigns: true, Commits: never, RunsTwice: true}, cell.Duplicated, result.Failed, "although nothing had failed"},
-		{"a dead letter", "STORE/before/cut/1", design{Sink: toTable, OnFailure: movesFailure, Key: true}, cell.Moved, result.Passed, ""},
+		{"a skip without commits", "produce/before/fatal", design{Sink: toTopic, Commits: never, OnFailure: skipsFailure, AtLeastOnce: true}, cell.Stalled, result.Undecided, says(inText, "skipped a record")},
+		{"a relay that is stuck", "fatal", design{Sink: toOutbox, RelayEvery: s / 2, OnFailure: staysStuck, Key: true}, cell.Stalled, result.Undecided, nil},
+		{"the same with rows that stay", "fatal", design{Sink: toMarkedOutbox, RelayEvery: s / 2, OnFailure: staysStuck, Key: true}, cell.Stalled, result.Undecided, nil},
+		{"a relay that never gets its turn", "garbage", design{Sink: toOutbox, RelayEvery: 2 * s, OnBad: exitsAtBad, Key: true}, cell.Blocked, result.Passed, says(inNote(note.Blocked), `wait in table "outbox"`)},
+		{"a relay that skips a row", "fatal", design{Sink: toOutbox, RelayEvery: s / 2, OnFailure: skipsFailure, Key: true}, cell.Lost, result.Failed, says(inEvidence, "the loss has outlasted a restart")},
+		{"a slow relay", "backlog", design{Sink: toMarkedOutbox, RelayEvery: 5 * s, Key: true}, cell.ExactlyOnce, result.Passed, countsOneEach("invoices", 12)},
+		{"two relays without a lock", "side-by-side", design{Sink: toOutbox, RelayEvery: s, RunsTwice: true, SharesOutbox: true, Key: true}, cell.Duplicated, result.Failed, forbidsNote(note.Doubled)},
+		{"two relays with a leader", "side-by-side", design{Sink: toOutbox, RelayEvery: s, RunsTwice: true, Partitions: 2, Key: true}, cell.ExactlyOnce, result.Passed, nil},
+		{"two instances that commit late", "side-by-side", design{Commits: timerDone, CommitEvery: 30 * s, RunsTwice: true, Partitions: 2, AtLeastOnce: true}, cell.ExactlyOnce, result.Passed, nil},
+		{"two instances without a group", "side-by-side", design{Assigns: true, Commits: never, RunsTwice: true}, cell.Duplicated, result.Failed, says(inText, "although nothing had failed")},
+		{"a dead letter", "STORE/before/cut/1", design{Sink: toTable, OnFailure: movesFailure, Key: true}, cell.Moved, result.Passed, nil},
 
-		{"a dead letter that fails is skipped", "dead-letter", design{OnBad: movesBad, SkipsDeadLetter: true, Key: true}, cell.Lost, result.Failed, `not in "orders.DLT"`},
-		{"the same in a table", "dead-letter", design{Sink: toTable, OnBad: movesBad, BadToTable: true, SkipsDeadLetter: true, Key: true}, cell.Lost, result.Failed, `table "dead_letters"`},
-		{"the same with a commit on a timer", "dead-letter", design{OnBad: movesBad, SkipsDeadLetter: true, Commits: timerDone, CommitEvery: 30 * s, Key: true}, cell.Lost, result.Failed, ""},
-		{"it is written again", "dead-letter", design{OnBad: movesBad, Key: true}, cell.ExactlyOnce, result.Passed, ""},
-		{"it is written to a table again", "dead-letter", design{Sink: toTable, OnBad: movesBad, BadToTable: true, Key: true}, cell.ExactlyOnce, result.Passed, ""},
-		{"a bad record is only logged", "dead-letter", design{Key: true}, cell.NotReached, result.Passed, ""},
+		{"a dead letter that fails is skipped", "dead-letter", design{OnBad: movesBad, SkipsDeadLetter: true, Key: true}, cell.Lost, result.Failed, losesDeadLetter("orders.DLT")},
+		{"the same in a table", "dead-letter", design{Sink: toTable, OnBad: movesBad, BadToTable: true, SkipsDeadLetter: true, Key: true}, cell.Lost, result.Failed, losesDeadLetter("dead_letters")},
+		{"the same with a commit on a timer", "dead-letter", design{OnBad: movesBad, SkipsDeadLetter: true, Commits: timerDone, CommitEvery: 30 * s, Key: true}, cell.Lost, result.Failed, nil},
+		{"it is written again", "dead-letter", design{OnBad: movesBad, Key: true}, cell.ExactlyOnce, result.Passed, nil},
+		{"it is written to a table again", "dead-letter", design{Sink: toTable, OnBad: movesBad, BadToTable: true, Key: true}, cell.ExactlyOnce, result.Passed, nil},
+		{"a bad record is only logged", "dead-letter", design{Key: true}, cell.NotReached, result.Passed, nil},
 
 		{"a bad record counts for a batch, so the last one is never full", "empty-object",
-			design{layout: layout{Layout: batchedOutputs}, Works: fullBatches, BatchSize: 4, Records: 12, Sink: toTopic, OnBad: batchesBad}, cell.Undecided, result.Passed, "past the bad record"},
-		{"the same with an output for each record", "garbage", design{Works: fullBatches, BatchSize: 4, OnBad: batchesBad, Key: true}, cell.Undecided, result.Passed, "past the bad record"},
-		{"the same with a timer, as advised", "garbage", design{Works: timedBatches, BatchSize: 4, FlushAfter: 3 * s, OnBad: batchesBad, Key: true}, cell.ExactlyOnce, result.Passed, ""},
+			design{layout: layout{Layout: batchedOutputs}, Works: fullBatches, BatchSize: 4, Records: 12, Sink: toTopic, OnBad: batchesBad}, cell.Undecided, result.Passed, says(inText, "past the bad record")},
+		{"the same with an output for each record", "garbage", design{Works: fullBatches, BatchSize: 4, OnBad: batchesBad, Key: true}, cell.Undecided, result.Passed, says(inText, "past the bad record")},
+		{"the same with a timer, as advised", "garbage", design{Works: timedBatches, BatchSize: 4, FlushAfter: 3 * s, OnBad: batchesBad, Key: true}, cell.ExactlyOnce, result.Passed, nil},
 		{"the same batches stop at it", "empty-object",
-			design{layout: layout{Layout: batchedOutputs}, Works: fullBatches, BatchSize: 4, Records: 12, Sink: toTopic, OnBad: stopsAtBad}, cell.Blocked, result.Passed, "blocks its partition"},
+			design{layout: layout{Layout: batchedOutputs}, Works: fullBatches, BatchSize: 4, Records: 12, Sink: toTopic, OnBad: stopsAtBad}, cell.Blocked, result.Passed, noted(note.Blocked)},
 		{"a batch is committed before the bad record comes", "empty-object",
-			design{Commits: timerFetched, CommitEvery: s, Works: fullBatches, BatchSize: 3, OnBad: stopsAtBad, Sink: toTable, Key: true}, cell.Lost, result.Failed, "the cause is unknown"},
-		{"committed records are dropped, and the last one blocks", "garbage", design{Commits: oneShort, OnBad: dropsBatch, Key: true}, cell.Lost, result.Failed, `"o-02" to "o-11"`},
-		{"an exit at a bad record, and a start at the end", "garbage", design{Commits: afterBatch, Latest: true, OnBad: exitsAtBad, Key: true}, cell.Lost, result.Failed, "began at a later offset"},
+			design{Commits: timerFetched, CommitEvery: s, Works: fullBatches, BatchSize: 3, OnBad: stopsAtBad, Sink: toTable, Key: true}, cell.Lost, result.Failed, findsOnly("")},
+		{"committed records are dropped, and the last one blocks", "garbage", design{Commits: oneShort, OnBad: dropsBatch, Key: true}, cell.Lost, result.Failed, losesRange},
+		{"an exit at a bad record, and a start at the end", "garbage", design{Commits: afterBatch, Latest: true, OnBad: exitsAtBad, Key: true}, cell.Lost, result.Failed, finds(cause.BeginsLate)},
 
-		{"the last batch is not full", "gaps", design{Works: fullBatches, BatchSize: 5, Partitions: 2, Commits: afterBatch, Key: true}, cell.ExactlyOnce, result.Passed, "may wait for a full batch"},
-		{"the same after a kill", "fetch/after/kill", design{Works: fullBatches, BatchSize: 5, Partitions: 2, Commits: afterBatch, Key: true}, cell.ExactlyOnce, result.Passed, ""},
-		{"only a kill leaves a rest", "offset_commit/after/kill", design{Works: fullBatches, BatchSize: 4, Key: true}, cell.ExactlyOnce, result.Passed, ""},
-		{"a rest that no batch explains", "STORE/after/kill/1", design{OnFailure: staysStuck, Key: true, RejectsRepeat: true, Sink: toTable, Records: 3}, cell.Undecided, result.Undecided, "also after a restart"},
-		{"a timer commits a batch that is not full", "alone", design{Works: fullBatches, BatchSize: 4, Commits: timerFetched, CommitEvery: 5 * s, Key: true}, cell.Lost, result.Failed, `"o-01"`},
-		{"the timer commits only what is done", "alone", design{Works: fullBatches, BatchSize: 4, Commits: timerDone, CommitEvery: 5 * s, Key: true}, cell.NotReached, result.Passed, ""},
-		{"a timer writes the batch first", "alone", design{Works: timedBatches, BatchSize: 4, FlushAfter: 2 * s, Commits: timerDone, CommitEvery: 5 * s, Key: true}, cell.ExactlyOnce, result.Passed, ""},
-		{"records are filtered out", "backlog", design{Filters: true, Key: true}, cell.ExactlyOnce, result.Passed, `no output names orders "o-03" (line 3), "o-08" (line 8)`},
-		{"each record is written twice", "backlog", design{WritesTwice: true}, cell.ExactlyOnce, result.Passed, "(to fail for this: --forbid twice)"},
-		{"no group", "backlog", design{Assigns: true, Commits: never, Key: true}, cell.ExactlyOnce, result.Passed, "reads its whole input again at each start (to fail for this: --forbid uncommitted)"},
+		{"the last batch is not full", "gaps", design{Works: fullBatches, BatchSize: 5, Partitions: 2, Commits: afterBatch, Key: true}, cell.ExactlyOnce, result.Passed, says(inWithoutFaults, "may wait for a full batch")},
+		{"the same after a kill", "fetch/after/kill", design{Works: fullBatches, BatchSize: 5, Partitions: 2, Commits: afterBatch, Key: true}, cell.ExactlyOnce, result.Passed, nil},
+		{"only a kill leaves a rest", "offset_commit/after/kill", design{Works: fullBatches, BatchSize: 4, Key: true}, cell.ExactlyOnce, result.Passed, nil},
+		{"a rest that no batch explains", "STORE/after/kill/1", design{OnFailure: staysStuck, Key: true, RejectsRepeat: true, Sink: toTable, Records: 3}, cell.Undecided, result.Undecided, says(inText, "also after a restart")},
+		{"a timer commits a batch that is not full", "alone", design{Works: fullBatches, BatchSize: 4, Commits: timerFetched, CommitEvery: 5 * s, Key: true}, cell.Lost, result.Failed, mentions(`"o-01"`)},
+		{"the timer commits only what is done", "alone", design{Works: fullBatches, BatchSize: 4, Commits: timerDone, CommitEvery: 5 * s, Key: true}, cell.NotReached, result.Passed, nil},
+		{"a timer writes the batch first", "alone", design{Works: timedBatches, BatchSize: 4, FlushAfter: 2 * s, Commits: timerDone, CommitEvery: 5 * s, Key: true}, cell.ExactlyOnce, result.Passed, nil},
+		{"records are filtered out", "backlog", design{Filters: true, Key: true}, cell.ExactlyOnce, result.Passed, says(inWithoutFaults, `no output names orders "o-03" (line 3), "o-08" (line 8)`)},
+		{"each record is written twice", "backlog", design{WritesTwice: true}, cell.ExactlyOnce, result.Passed, mentions("--forbid " + note.Twice)},
+		{"no group", "backlog", design{Assigns: true, Commits: never, Key: true}, cell.ExactlyOnce, result.Passed, both(says(inNote(note.Uncommitted), "reads its whole input again at each start"), mentions("--forbid "+note.Uncommitted))},
 
-		{"a join", "ahead", design{Joins: true, Key: true}, cell.ExactlyOnce, result.Passed, "each input file is fed after the program has handled the one before"},
-		{"a join that commits first", "offset_commit/after/kill", design{Joins: true, Commits: beforeWork, Key: true}, cell.Lost, result.Failed, ""},
+		{"a join", "ahead", design{Joins: true, Key: true}, cell.ExactlyOnce, result.Passed, holds("the files in order", func(s *swept) bool { return s.InOrder })},
+		{"a join that commits first", "offset_commit/after/kill", design{Joins: true, Commits: beforeWork, Key: true}, cell.Lost, result.Failed, nil},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
 			r := sweepDesign(t, plain(c.design), only(c.cell+firstKind))
-			if len(r.Cells) != 1 || r.Cells[0].Outcome != c.want || r.State() != c.state || !strings.Contains(r.String(), c.says) {
-				t.Errorf("want %s, %s, and %q:\n%s", c.want, c.state, c.says, r)
+			if len(r.Cells) != 1 || r.Cells[0].Outcome != c.want || r.State() != c.state {
+				t.Errorf("want %s and %s:\n%s", c.want, c.state, r)
 			}
+			r.want(t, c.says)
 		})
 	}
 }
@@ -127,16 +140,17 @@ func TestRules(t *testing.T) {
 func TestLastBatchOfSilentGroup(t *testing.T) {
 	d := design{Counts: true, Commits: never, Works: fullBatches, BatchSize: 3, Sink: toTable, Key: true, Records: 13, Partitions: 3}
 	r := sweepDesign(t, plain(d), nil)
-	if !r.Passed() || !strings.Contains(r.String(), "one of its groups commits no offsets") {
+	if !r.Passed() {
 		t.Error(r)
 	}
+	r.want(t, says(inNotTried, "one of its groups commits no offsets"))
 }
 
 func TestForbidUndecided(t *testing.T) {
 	r := sweepDesign(t, plain(design{Counts: true, Commits: never, Latest: true, OnBad: stopsAtBad, Key: true}), func(o *sweep.Options) {
 		o.Only, o.Forbid = []string{"garbage"}, []string{"undecided"}
 	})
-	if r.State() != result.Failed || r.Broken != 1 || !strings.Contains(r.String(), "this fails because of --forbid undecided") {
+	if r.State() != result.Failed || r.Broken != 1 || !r.isForbiddenBy("undecided") || !strings.Contains(r.String(), "--forbid undecided") {
 		t.Error(r)
 	}
 }
@@ -170,10 +184,10 @@ func TestInputOrder(t *testing.T) {
 	tier.Need(t, tier.EndToEnd)
 	t.Run("a cell feeds an order before its customer", func(t *testing.T) {
 		r := sweepDesign(t, plain(design{Joins: true, Key: true, LateCustomer: true, Partitions: 2}), only("handover"))
-		if r.State() != result.Undecided || r.InOrder || r.Cells[0].Outcome != cell.Undecided || !strings.Contains(r.String(), "does not happen if each input file is whole before the next") ||
-			!hasNote(r, "topic-order") {
+		if r.State() != result.Undecided || r.InOrder || r.Cells[0].Outcome != cell.Undecided || !hasNote(r, note.TopicOrder) {
 			t.Error(r)
 		}
+		r.want(t, says(inText, "does not happen if each input file is whole before the next"))
 	})
 	t.Run("the files are in the wrong order", func(t *testing.T) {
 		r := sweepDesign(t, plain(design{Joins: true, Key: true}), func(o *sweep.Options) {
@@ -230,8 +244,9 @@ func TestFewRecords(t *testing.T) {
 	for records, isFound := range map[int]bool{12: false, 50: true} {
 		d := design{Works: timedBatches, BatchSize: 100, FlushAfter: 2 * time.Second, DropsOverflow: true, Key: true, Partitions: 2, Records: records}
 		r := sweepDesign(t, plain(d), only("handover"))
-		if r.Passed() == isFound || strings.Contains(r.String(), "may hide a bug in a buffer") == isFound {
+		if r.Passed() == isFound {
 			t.Errorf("%d records:\n%s", records, r)
 		}
+		r.want(t, says(inNotTried, map[bool]string{false: "may hide a bug in a buffer", true: "it asks for no more records"}[isFound]))
 	}
 }

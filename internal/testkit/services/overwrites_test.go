@@ -11,6 +11,7 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep"
+	"github.com/fencepostmq/fencepost/internal/sweep/judge/cause"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/report"
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
@@ -28,55 +29,66 @@ func TestOverwrites(t *testing.T) {
 	const s, cut, killAtCommit = time.Second, "STORE/before/cut", "offset_commit/after/kill" + firstKind
 	skips := design{OnFailure: skipsFailure, AtLeastOnce: true}
 	withChildren := readModel{Children: true}
+	isRight := hasOnlyCell(cell.ExactlyOnce)
+	isMoved := holds("a moved record", func(s *swept) bool {
+		return slices.ContainsFunc(s.Cells, func(c result.CellResult) bool { return c.Outcome == cell.Moved })
+	})
+	loses := func(sink string) check {
+		return holds("a loss in "+sink, func(s *swept) bool {
+			return s.hasFinding(func(f result.Finding) bool { return f.Outcome == cell.Lost && f.Sink == sink })
+		})
+	}
 	for name, c := range map[string]struct {
 		*design
 		cell   string
 		passes bool
-		says   string
+		says   check
 	}{
-		"a price that stays old":     {overwriting(upserts, skips), cut + firstKind, false, "so that no later record hides the damage"},
-		"a member of a document":     {overwriting(documents, skips), cut + firstKind, false, "to do: do not commit past a record whose work has failed"},
-		"a row that is not deleted":  {overwriting(deletes, skips), cut + "@orders-*", false, "is still there, which is deleted without faults"},
-		"a commit before the status": {overwriting(statuses, design{Commits: beforeWork}), "overtaken", false, "to do: commit offsets only after"},
+		"a price that stays old":     {overwriting(upserts, skips), cut + firstKind, false, says(inEvidence, "so that no later record hides the damage")},
+		"a member of a document":     {overwriting(documents, skips), cut + firstKind, false, finds(cause.CommitsPastFailure)},
+		"a row that is not deleted":  {overwriting(deletes, skips), cut + "@orders-*", false, says(inReasons, "is still there, which is deleted without faults")},
+		"a commit before the status": {overwriting(statuses, design{Commits: beforeWork}), "overtaken", false, finds(cause.CommitsEarly)},
 		"child rows in a second transaction": {
-			overwriting(upserts, design{readModel: readModel{Children: true, Apart: true}, OnFailure: skipsFailure}), cut + "/2" + firstKind, false, `lost  orders line 20 (cents "6812"): not applied to table "stock"`,
+			overwriting(upserts, design{readModel: readModel{Children: true, Apart: true}, OnFailure: skipsFailure}), cut + "/2" + firstKind, false, both(loses("stock"), says(inText, `orders line 20 (cents "6812"): not applied to table "stock"`)),
 		},
 		"a batch with a timer": {
-			overwriting(upserts, design{Works: timedBatches, BatchSize: 3, FlushAfter: 4 * s, OnFailure: skipsFailure}), cut + firstKind, false, `lost  orders line 2 (cents "564"): not in table "balances"`,
+			overwriting(upserts, design{Works: timedBatches, BatchSize: 3, FlushAfter: 4 * s, OnFailure: skipsFailure}), cut + firstKind, false, both(loses("balances"), says(inText, `orders line 2 (cents "564"): not in table "balances"`)),
 		},
-		"a batch that is dropped": {overwriting(upserts, design{OnBad: dropsBatch}), "garbage", false, "together with a bad record"},
-		"a late retry":            {overwriting(upserts, design{OnFailure: retriesBehind, RetryAfter: 2 * s}), "late-retry", false, "an older record has overwritten a newer one"},
+		"a batch that is dropped": {overwriting(upserts, design{OnBad: dropsBatch}), "garbage", false, finds(cause.DropsBatch)},
+		"a late retry":            {overwriting(upserts, design{OnFailure: retriesBehind, RetryAfter: 2 * s}), "late-retry", false, finds(cause.RetriesLate)},
 		"the same before a rare commit": {
 			overwriting(upserts, design{OnFailure: retriesBehind, RetryAfter: 2 * s, Commits: timerDone, CommitEvery: 30 * s}),
-			"late-retry", false, "an older record has overwritten a newer one",
+			"late-retry", false, finds(cause.RetriesLate),
 		},
 		"the same with a version": {
-			overwriting(upserts, design{readModel: readModel{Versions: true}, OnFailure: retriesBehind, RetryAfter: 2 * s}), "late-retry", true, "no record was lost or duplicated under 1 fault",
+			overwriting(upserts, design{readModel: readModel{Versions: true}, OnFailure: retriesBehind, RetryAfter: 2 * s}), "late-retry", true, isRight,
 		},
-		"a slow retry":              {overwriting(upserts, design{OnFailure: retriesLater, RetryAfter: 20 * s}), cut + firstKind, true, "no record was lost or duplicated under 1 fault"},
-		"a DELETE as a dead letter": {overwriting(deletes, design{OnFailure: movesFailure}), cut, true, "moved"},
-		"only full batches":         {overwriting(upserts, design{Works: fullBatches, BatchSize: 4}), "backlog", true, "set its batch size to 1"},
+		"a slow retry":              {overwriting(upserts, design{OnFailure: retriesLater, RetryAfter: 20 * s}), cut + firstKind, true, isRight},
+		"a DELETE as a dead letter": {overwriting(deletes, design{OnFailure: movesFailure}), cut, true, isMoved},
+		"only full batches":         {overwriting(upserts, design{Works: fullBatches, BatchSize: 4}), "backlog", true, says(inUntested, "set its batch size to 1")},
 
 		// A kill shifts full batches, so that other records wait in the last one.
 		"shifted batches and rows that name no record": {
-			overwriting(deletes, design{readModel: readModel{OldRows: true}, Works: fullBatches, BatchSize: 4}), killAtCommit, true, "under 1 fault",
+			overwriting(deletes, design{readModel: readModel{OldRows: true}, Works: fullBatches, BatchSize: 4}), killAtCommit, true, isRight,
 		},
 		"shifted batches and a row of a waiting record": {
-			overwriting(upserts, design{readModel: readModel{Children: true, Apart: true}, Works: fullBatches, BatchSize: 3}), killAtCommit, true, "under 1 fault",
+			overwriting(upserts, design{readModel: readModel{Children: true, Apart: true}, Works: fullBatches, BatchSize: 3}), killAtCommit, true, isRight,
 		},
 		"shifted batches and child rows that no statement names": {
-			overwriting(upserts, design{readModel: withChildren, Works: fullBatches, BatchSize: 3}), killAtCommit, true, "under 1 fault",
+			overwriting(upserts, design{readModel: withChildren, Works: fullBatches, BatchSize: 3}), killAtCommit, true, isRight,
 		},
 		"shifted batches and a loss with another key": {
 			overwriting(upserts, design{readModel: withChildren, Works: fullBatches, BatchSize: 5, Partitions: 3, Commits: afterBatch, Latest: true}),
-			"fetch/after/kill", false, `not in table "stock"`,
+			"fetch/after/kill", false, loses("stock"),
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			if r := sweepDesign(t, c.design, only(c.cell)); r.Passed() != c.passes || !strings.Contains(r.String(), c.says) {
-				t.Errorf("want passed=%v and %q:\n%s", c.passes, c.says, r)
+			r := sweepDesign(t, c.design, only(c.cell))
+			if r.Passed() != c.passes {
+				t.Errorf("want passed=%v:\n%s", c.passes, r)
 			}
+			r.want(t, c.says)
 		})
 	}
 }
@@ -101,10 +113,10 @@ func TestJoinAndLastBatch(t *testing.T) {
 			c.Versions, c.Partitions = true, 2
 			r := sweepDesign(t, overwriting(upserts, c.design), only("backlog", "join"))
 			hasJoin := slices.ContainsFunc(r.Cells, func(one result.CellResult) bool { return one.Fault == "join" })
-			saysWhyNot := strings.Contains(r.String(), "its last records may wait for a full batch")
-			if !r.Passed() || hasJoin != c.wantsJoin || saysWhyNot == c.wantsJoin {
+			if !r.Passed() || hasJoin != c.wantsJoin {
 				t.Errorf("want a pass, and join=%v:\n%s", c.wantsJoin, r)
 			}
+			r.want(t, says(inNotTried, map[bool]string{false: "its last records may wait for a full batch", true: "no batch keeps the join from being tried"}[c.wantsJoin]))
 		})
 	}
 }
@@ -113,9 +125,9 @@ func TestHiddenLossIsUntested(t *testing.T) {
 	mixed, grouped := overwriting(statuses, design{}), overwriting(statuses, design{})
 	slices.SortStableFunc(grouped.events, func(a, b order) int { return strings.Compare(a.Customer, b.Customer) })
 	wantUntested(t, sweepDesign(t, mixed, only("backlog")), "")
-	if r := sweepDesign(t, grouped, only("backlog")); !r.Passed() || !strings.Contains(r.headline(t), "put a record with another key between them") {
-		t.Error(r)
-	}
+	r := sweepDesign(t, grouped, only("backlog"))
+	wantUntested(t, r, "put a record with another key between them")
+	r.want(t, holds("a loss that may be hidden", (*swept).mayHideLoss))
 	rejects := func(o *sweep.Options) { o.Only, o.GivenUp = []string{"backlog"}, []string{invoicesTopic} }
 	wantUntested(t, sweepDesign(t, plain(design{Sink: toTopic}), rejects), "its only outputs without faults are dead letters")
 }

@@ -3,13 +3,13 @@ package services
 import (
 	"math/rand/v2"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/ended"
 	"github.com/fencepostmq/fencepost/internal/sweep"
+	"github.com/fencepostmq/fencepost/internal/sweep/judge/cause"
 	"github.com/fencepostmq/fencepost/internal/testkit/simtest"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -104,21 +104,21 @@ func TestPollCells(t *testing.T) {
 	inLaterItems := func(f flaw) func(*design) { return func(d *design) { d.Flawed, d.Flaw = laterItems, f } }
 	commitsHighest, rewindsOne := func(d *design) { d.CommitsHighest = true }, func(d *design) { d.RewindsOne = true }
 	for _, c := range []struct {
-		cell   string
-		right  *design
-		plant  func(*design)
-		want   cell.Outcome
-		advice string
+		cell  string
+		right *design
+		plant func(*design)
+		want  cell.Outcome
+		says  check
 	}{
-		{"STORE/before/overtaken/1", plain(pool), commitsHighest, cell.Lost, "first unfinished record"},
-		{"STORE/before/outage/1", plain(pool), commitsHighest, cell.Lost, "first unfinished record"},
-		{"STORE/before/mid-poll/1", plain(rewindsTable), rewindsOne, cell.Lost, "seek every partition"},
-		{"produce/before/mid-poll/first", plain(rewindsTopic), rewindsOne, cell.Lost, "seek every partition"},
-		{"fetch/after/partition-error/first", plain(rewindsTable), func(d *design) { d.DropsFetch = true }, cell.Lost, "even if it also has an error"},
-		{"STORE/before/overtaken/last-write@orders-4", lists(timer), func(d *design) { d.MarksEachItem = true }, cell.Lost, "after the last write"},
-		{"STORE/before/503/last-write@orders-4", lists(timer), inLaterItems("skips a failed write"), cell.Lost, "do not commit past a record whose work has failed"},
-		{"produce/before/fatal/last-write@orders-4", lists(design{Sink: toTopic}), inLaterItems("skips a failed write"), cell.Lost, "the result of each send"},
-		{"offset_commit/before/kill/first", lists(design{Commits: afterBatch, Sink: toTable, Key: true}), inLaterItems("repeats work"), cell.Duplicated, "idempotent"},
+		{"STORE/before/overtaken/1", plain(pool), commitsHighest, cell.Lost, says(inAdvice, "first unfinished record")},
+		{"STORE/before/outage/1", plain(pool), commitsHighest, cell.Lost, says(inAdvice, "first unfinished record")},
+		{"STORE/before/mid-poll/1", plain(rewindsTable), rewindsOne, cell.Lost, finds(cause.DropsPoll)},
+		{"produce/before/mid-poll/first", plain(rewindsTopic), rewindsOne, cell.Lost, finds(cause.DropsPoll)},
+		{"fetch/after/partition-error/first", plain(rewindsTable), func(d *design) { d.DropsFetch = true }, cell.Lost, finds(cause.DropsFetch)},
+		{"STORE/before/overtaken/last-write@orders-4", lists(timer), func(d *design) { d.MarksEachItem = true }, cell.Lost, says(inAdvice, "after the last write")},
+		{"STORE/before/503/last-write@orders-4", lists(timer), inLaterItems("skips a failed write"), cell.Lost, finds(cause.CommitsPastFailure)},
+		{"produce/before/fatal/last-write@orders-4", lists(design{Sink: toTopic}), inLaterItems("skips a failed write"), cell.Lost, says(inAdvice, "the result of each send")},
+		{"offset_commit/before/kill/first", lists(design{Commits: afterBatch, Sink: toTable, Key: true}), inLaterItems("repeats work"), cell.Duplicated, finds(cause.RepeatsWork)},
 	} {
 		t.Run(c.cell, func(t *testing.T) {
 			t.Parallel()
@@ -131,9 +131,10 @@ func TestPollCells(t *testing.T) {
 			if len(s.Findings) != 1 || !s.ledgers[0].isBroken() {
 				t.Fatalf("want one finding, and damage:\n%s", s)
 			}
-			if f := s.Findings[0]; !f.Breaks || f.Outcome != c.want || !strings.Contains(f.Advice, c.advice) {
-				t.Errorf("want %s, and the advice %q:\n%s", c.want, c.advice, s)
+			if f := s.Findings[0]; !f.Breaks || f.Outcome != c.want {
+				t.Errorf("want %s:\n%s", c.want, s)
 			}
+			s.want(t, c.says)
 		})
 	}
 }

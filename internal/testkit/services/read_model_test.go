@@ -330,8 +330,7 @@ func TestReadModels(t *testing.T) {
 	readModelSeeds.run(t, func(t *testing.T, seed uint64) (*swept, score) {
 		s := sweepDesign(t, readModelOf(seed), nil)
 		all := s.score()
-		isAboutLoss := func(part string) bool { return strings.Contains(part, "a loss ") }
-		if all[wrongPasses] != nil && !slices.ContainsFunc(s.Untested, isAboutLoss) {
+		if all[wrongPasses] != nil && !s.mayHideLoss() {
 			all.add(silentPasses, string(s.model.flaws()[0]))
 		}
 		return s, all

@@ -3,11 +3,11 @@ package services
 import (
 	"math/rand/v2"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/judge/cause"
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
 	"github.com/fencepostmq/fencepost/internal/testkit/simtest"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -131,12 +131,16 @@ func TestRetryTopics(t *testing.T) {
 }
 
 func TestRetryTopicRules(t *testing.T) {
-	const s, passed = time.Second, `committed in "orders.retry" before its retry was done`
+	const s = time.Second
+	passed := both(finds(cause.CommitsRetryEarly), mentions("orders.retry"))
+	inCellNote := func(s *swept) []string {
+		return []string{s.Cells[slices.IndexFunc(s.Cells, func(c result.CellResult) bool { return c.Fault == "retry-topic" })].Note}
+	}
 	for _, c := range []struct {
 		name   string
 		design design
 		want   cell.Outcome // "" if the cell does not run
-		says   string
+		says   check
 	}{
 		{"a later retry is committed first", design{Retrier: eachWhenDone, Key: true}, cell.Lost, passed},
 		{"the same after a delay", design{Retrier: eachWhenDone, RetryAfter: 20 * s, Key: true}, cell.Lost, passed},
@@ -144,16 +148,16 @@ func TestRetryTopicRules(t *testing.T) {
 		{"the same if the last record of the input is never committed", design{Retrier: commitsAtFetch, Commits: oneShort, Key: true}, cell.Lost, passed},
 		{"the same with a second group", design{Retrier: eachWhenDone, Counts: true, Key: true}, cell.Lost, passed},
 		{"the same amid the calls of a batch", design{Retrier: eachWhenDone, Works: timedBatches, BatchSize: 4, FlushAfter: 5 * s, WorkTime: time.Millisecond, Key: true}, cell.Lost, passed},
-		{"the same in a sum, if the next record is filtered out", design{Retrier: eachWhenDone, Sink: toBalance, Filters: true, AtLeastOnce: true}, cell.WrongValue, "commit a record of the retry topic only when"},
-		{"a commit before the retry", design{Retrier: commitsAtFetch, Key: true}, cell.Lost, `a commit in "orders.retry" passes the record`},
+		{"the same in a sum, if the next record is filtered out", design{Retrier: eachWhenDone, Sink: toBalance, Filters: true, AtLeastOnce: true}, cell.WrongValue, finds(cause.CommitsRetryEarly)},
+		{"a commit before the retry", design{Retrier: commitsAtFetch, Key: true}, cell.Lost, says(inStory, `a commit in "orders.retry" passes the record`)},
 		{"only the retries are committed on a timer", design{Retrier: commitsOnTimer, Key: true}, cell.Lost, passed},
-		{"one retry at a time", design{Retrier: oneByOne, Key: true}, cell.ExactlyOnce, ""},
-		{"each of them waits for long", design{Retrier: oneByOne, RetryAfter: 20 * s, Key: true}, cell.ExactlyOnce, ""},
-		{"a commit up to the first open retry", design{Retrier: upToFirstOpen, Key: true}, cell.ExactlyOnce, ""},
-		{"the held call times out", design{Retrier: oneByOne, CallTimeout: 2 * s, Key: true}, cell.NotReached, "has not waited for the held call"},
-		{"the service reads its dead letters", design{Retrier: onlyLogs, Key: true}, cell.NotReached, "no call has come again"},
-		{"nobody reads the dead letters", design{OnFailure: movesFailure, Key: true}, "", ""},
-		{"a retry in place", design{OnFailure: retries, Key: true}, "", ""},
+		{"one retry at a time", design{Retrier: oneByOne, Key: true}, cell.ExactlyOnce, nil},
+		{"each of them waits for long", design{Retrier: oneByOne, RetryAfter: 20 * s, Key: true}, cell.ExactlyOnce, nil},
+		{"a commit up to the first open retry", design{Retrier: upToFirstOpen, Key: true}, cell.ExactlyOnce, nil},
+		{"the held call times out", design{Retrier: oneByOne, CallTimeout: 2 * s, Key: true}, cell.NotReached, says(inCellNote, "has not waited for the held call")},
+		{"the service reads its dead letters", design{Retrier: onlyLogs, Key: true}, cell.NotReached, says(inCellNote, "no call has come again")},
+		{"nobody reads the dead letters", design{OnFailure: movesFailure, Key: true}, "", nil},
+		{"a retry in place", design{OnFailure: retries, Key: true}, "", nil},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
@@ -165,9 +169,10 @@ func TestRetryTopicRules(t *testing.T) {
 			if i := slices.IndexFunc(r.Cells, func(c result.CellResult) bool { return c.Fault == "retry-topic" }); i >= 0 {
 				got = r.Cells[i]
 			}
-			if got.Outcome != c.want || got.Breaks != c.design.Retrier.commitsEarly() || !strings.Contains(r.String()+got.Note, c.says) {
-				t.Errorf("want %q and %q:\n%s", c.want, c.says, r)
+			if got.Outcome != c.want || got.Breaks != c.design.Retrier.commitsEarly() {
+				t.Fatalf("want %q:\n%s", c.want, r)
 			}
+			r.want(t, c.says)
 		})
 	}
 }

@@ -3,12 +3,12 @@ package services
 import (
 	"fmt"
 	"net/netip"
-	"strings"
 	"sync"
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 	"github.com/fencepostmq/fencepost/internal/sweep/play/stage"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
@@ -76,9 +76,7 @@ func TestRunsEndAtFatalError(t *testing.T) {
 		runs, hasExperiment := 0, false
 		s := sweepDesign(t, withMemory(1, string(keepsWindow), true), func(o *sweep.Options) {
 			o.Parallel, o.Only = 1, []string{"sigterm"}
-			o.Progress = func(p sweep.Progress) {
-				hasExperiment = hasExperiment || strings.HasPrefix(p.Note, "looking for the cause")
-			}
+			o.Experimented = func(*recording.Recording) { hasExperiment = true }
 			start := o.Start
 			o.Start = func(l stage.Launch) (play.Broker, error) {
 				runs++

@@ -7,7 +7,6 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
-	"github.com/fencepostmq/fencepost/internal/sweep/model/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
 )
 
@@ -112,13 +111,6 @@ func (s *swept) scoreWrong(all score) {
 	if damaged != nil && !isReported {
 		all.add(damageUnreported, damaged[0])
 	}
-}
-
-// notesDamage reports whether a note says that the amount in one of some outputs differs.
-func (s *swept) notesDamage(outputs []string) bool {
-	return slices.ContainsFunc(s.Notes, func(n note.Note) bool {
-		return slices.ContainsFunc(outputs, func(name string) bool { return strings.HasPrefix(n.Text, name+"."+s.model.word("cents")+" differs") })
-	})
 }
 
 // comparedOf returns the outputs that the report lists as compared. A balance is none if the report lists its amount as not compared.

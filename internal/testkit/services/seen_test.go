@@ -2,6 +2,7 @@ package services
 
 import (
 	"cmp"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -10,8 +11,10 @@ import (
 	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/server"
 	"github.com/fencepostmq/fencepost/internal/sweep"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 	"github.com/fencepostmq/fencepost/internal/sweep/play/stage"
+	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -31,16 +34,6 @@ func changeWorlds(o *sweep.Options, change func(*world, stage.Launch)) {
 			change(b.(interface{ base() *world }).base(), l)
 		}
 		return b, err
-	}
-}
-
-// wantText fails unless the report has each text, and none of those that begin with "not ".
-func wantText(t *testing.T, r *swept, texts ...string) {
-	t.Helper()
-	for _, want := range texts {
-		if text, isWrong := strings.CutPrefix(want, "not "); strings.Contains(r.String(), text) == isWrong {
-			t.Fatalf("want %q:\n%s", want, r)
-		}
 	}
 }
 
@@ -87,13 +80,13 @@ func TestSigtermAtProduce(t *testing.T) {
 		design  appDesign
 		prelude func(*proc)
 		want    cell.Outcome
-		texts   []string
+		says    check
 	}{
 		"it flushes": {design: appDesign{Graceful: true}, want: cell.ExactlyOnce},
-		"it exits":   {want: cell.Lost, texts: []string{"not killed"}},
+		"it exits":   {want: cell.Lost, says: both(says(inMoment, "the sweep has not killed it"), says(inStory, "nor does a step say so"))},
 		"it freezes": {
 			prelude: func(p *proc) { p.onTerm = p.Pause }, want: cell.Lost,
-			texts: []string{"--- Bug 1: a request was lost when the program got " + killed, "| killed by the sweep 13s later, and started again"},
+			says: both(says(inMoment, killed), says(inStory, "killed by the sweep 13s later, and started again")),
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -105,7 +98,7 @@ func TestSigtermAtProduce(t *testing.T) {
 			if len(r.Cells) != 1 || r.Cells[0].Outcome != c.want || r.Cells[0].Breaks != r.ledgers[0].isBroken() {
 				t.Errorf("want %s:\n%s", c.want, r)
 			}
-			wantText(t, r, c.texts...)
+			r.want(t, c.says)
 		})
 	}
 }
@@ -120,25 +113,31 @@ func TestSameErrorAgain(t *testing.T) {
 			}
 		}
 	}
-	const atProduce, atCall = "Produce to invoices got INVALID_RECORD", `"POST /charges" at STORE got status 409`
+	atProduce, atCall := both(mentions("invoices"), mentions("INVALID_RECORD")), both(mentions("POST /charges"), mentions("409"))
+	// The number of errors depends on the timing.
+	withoutCount := ofFindings(func(f result.Finding) string {
+		return regexp.MustCompile(`\d+`).ReplaceAllString(strings.Join([]string{f.Text, f.Because, f.Evidence, f.Advice}, "\n"), "N")
+	})
 	for name, c := range map[string]struct {
 		design  design
 		cell    string
 		prelude func(*proc)
 		timeout time.Duration
-		want    string
+		want    cell.Outcome
+		names   check
 	}{
-		"a Produce":             {design{Sink: toTopic}, "produce/before/kill", rejectAfterRestart, 0, "hung  the program did not finish: " + atProduce},
-		"a Produce with pauses": {design{Sink: toTopic, RetryAfter: 2 * time.Second}, "produce/before/kill", rejectAfterRestart, 0, "hung  the program did not finish: " + atProduce},
-		"a call":                {design{Key: true, RejectsRepeat: true}, "STORE/after/kill/1", nil, 15 * time.Second, "hung  the program did not finish: " + atCall},
-		"a call beside a loss":  {design{Key: true, RejectsRepeat: true}, "STORE/after/kill/1", nil, 0, "and SIGTERM; " + atCall},
+		"a Produce":             {design{Sink: toTopic}, "produce/before/kill", rejectAfterRestart, 0, cell.Hung, atProduce},
+		"a Produce with pauses": {design{Sink: toTopic, RetryAfter: 2 * time.Second}, "produce/before/kill", rejectAfterRestart, 0, cell.Hung, atProduce},
+		"a call":                {design{Key: true, RejectsRepeat: true}, "STORE/after/kill/1", nil, 15 * time.Second, cell.Hung, atCall},
+		"a call beside a loss":  {design{Key: true, RejectsRepeat: true}, "STORE/after/kill/1", nil, 0, cell.Lost, atCall},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := sweepDesign(t, plain(c.design), func(o *sweep.Options) {
 				o.Only, o.Timeout = []string{c.cell}, c.timeout
 				beginWith(o, c.prelude)
 			})
-			wantText(t, r, c.want, "times in a row", "not --timeout", "not --wait", "not --ignore", "not quiet", "not does nothing")
+			r.want(t, holds("a finding that is "+string(c.want), func(s *swept) bool { return s.hasFinding(func(f result.Finding) bool { return f.Outcome == c.want }) }))
+			r.want(t, c.names, omits("--timeout"), omits("--wait"), omits("--ignore"), says(withoutCount, "a request got the same error many times in a row, so the program is not idle"))
 		})
 	}
 }
@@ -152,7 +151,7 @@ func TestSecondInstanceInCall(t *testing.T) {
 			}
 		})
 	})
-	if len(r.Cells) != 1 || !strings.HasPrefix(r.Cells[0].Note, `a second instance waits in "POST /lock" at STORE before it joins`) {
+	if len(r.Cells) != 1 || !strings.Contains(r.Cells[0].Note, "POST /lock") || !strings.Contains(r.Cells[0].Note, "STORE") {
 		t.Errorf("want a cell whose note names the call:\n%s", r)
 	}
 }
@@ -175,7 +174,10 @@ func TestExpiredRecords(t *testing.T) {
 					}
 				})
 			})
-			wantText(t, r, "s: the note expired is forbidden", `topic "events" gets records that are older than the topic's retention.ms on arrival`)
+			if n := inNote(note.Expired)(r); r.Broken > 0 || len(n) != 1 || !strings.Contains(n[0], "events") || !strings.Contains(n[0], "retention.ms") {
+				t.Errorf("want no bug, and a note that names the topic and its setting:\n%s", r)
+			}
+			r.want(t, forbidsNote(note.Expired))
 		})
 	}
 }

@@ -1,7 +1,6 @@
 package services
 
 import (
-	"strings"
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/cell"
@@ -39,7 +38,8 @@ func TestSplitRecords(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			var restarts, cells, bugs int
+			var cells, bugs int
+			var notes []string
 			s := sweepDesign(t, withSplitRecords(c.design), func(o *sweep.Options) {
 				o.Only, o.FailFast = []string{c.cell + firstKind}, true
 				o.Progress = func(p sweep.Progress) {
@@ -48,17 +48,19 @@ func TestSplitRecords(t *testing.T) {
 						cells++
 					case p.Found != nil:
 						bugs++
-					case strings.Contains(p.Note, "the sweep begins again"):
-						restarts++
+					case p.Note != "":
+						notes = append(notes, p.Note)
 					}
 				}
 			})
 			if len(s.Cells) != 1 || s.Cells[0].Outcome != c.want || s.Passed() != (c.want == cell.ExactlyOnce) {
 				t.Fatalf("want one cell that is %s:\n%s", c.want, s)
 			}
-			if s.GroupedByID != c.isGrouped || (restarts == 1) != c.isGrouped {
-				t.Errorf("grouped by id is %v, after %d new beginnings; want %v", s.GroupedByID, restarts, c.isGrouped)
+			if s.GroupedByID != c.isGrouped {
+				t.Errorf("grouped by id is %v, want %v", s.GroupedByID, c.isGrouped)
 			}
+			inProgress := func(*swept) []string { return notes }
+			s.want(t, says(inProgress, map[bool]string{true: "the sweep begins again, once", false: "the sweep does not begin again"}[c.isGrouped]))
 			if cells != 1 || bugs != len(s.Findings) {
 				t.Errorf("the progress has %d cells and %d bugs, want only those of the report:\n%s", cells, bugs, s)
 			}

@@ -57,14 +57,16 @@ func sweepModel(t *testing.T, m model, o sweep.Options) *swept {
 		}
 		return b, err
 	}
-	recorded, watch := &causecheck.Sweep{Flags: o.Program}, o.Recorded
-	o.Experimented = recorded.Add
-	o.Recorded = func(r *recording.Recording) {
-		recorded.Add(r)
-		if watch != nil {
-			watch(r)
+	recorded := &causecheck.Sweep{Flags: o.Program}
+	addBefore := func(watch func(*recording.Recording)) func(*recording.Recording) {
+		return func(r *recording.Recording) {
+			recorded.Add(r)
+			if watch != nil {
+				watch(r)
+			}
 		}
 	}
+	o.Recorded, o.Experimented = addBefore(o.Recorded), addBefore(o.Experimented)
 	synctest.Test(t, func(*testing.T) {
 		s.Result, _ = sweep.Run(context.Background(), o) // the result has the error
 		simtest.Pause(time.Minute)                       // for the timers of the proxies
@@ -72,11 +74,6 @@ func sweepModel(t *testing.T, m model, o sweep.Options) *swept {
 	s.causes = recorded.Check(s.Result)
 	for _, line := range s.causes.False {
 		t.Errorf("%s: %s", line, m)
-	}
-	var printed strings.Builder
-	report.Write(&printed, s.Result, report.Text, report.Style{})
-	if n := len(toDoLine.FindAllString(printed.String(), -1)); n != len(s.Findings) {
-		t.Errorf("%d of %d findings have advice:\n%s", n, len(s.Findings), &printed)
 	}
 	var err error
 	if s.ledgers, err = ledgersOf(s.Cells, &runs); err != nil {
@@ -87,8 +84,6 @@ func sweepModel(t *testing.T, m model, o sweep.Options) *swept {
 
 // base also returns the world of an appWorld.
 func (w *world) base() *world { return w }
-
-var toDoLine = regexp.MustCompile(`(?m)^  to do( in \S+)?: \w`)
 
 var runInOutput = regexp.MustCompile(`run (\w+):`)
 

@@ -46,11 +46,14 @@ func declare(o *sweep.Options, topics ...string) {
 	}
 }
 
-func wantUntested(t *testing.T, r *swept, want string) {
+// wantUntested wants a pass. gist is what its untested parts must mean, or "" if it must have none.
+func wantUntested(t *testing.T, r *swept, gist string) {
 	t.Helper()
-	first, rest, _ := strings.Cut(r.headline(t), "; but ")
-	if rest, _, _ = strings.Cut(rest, " ("); !r.Passed() || !strings.Contains(first, "cell") || rest != want {
-		t.Errorf("want a pass, but %q:\n%s", want, r)
+	if !r.Passed() || len(r.Cells) == 0 || (len(r.Untested) == 0) != (gist == "") {
+		t.Errorf("want a pass, with the untested part %q:\n%s", gist, r)
+	}
+	if gist != "" {
+		r.want(t, says(inUntested, gist))
 	}
 }
 

@@ -1,7 +1,6 @@
 package services
 
 import (
-	"strings"
 	"testing"
 	"time"
 
@@ -10,19 +9,15 @@ import (
 
 // The cell overtaken kills only a program that commits the record meanwhile.
 func TestHeadingNamesOnlyRealKill(t *testing.T) {
-	for commits, isKilled := range map[commits]bool{timerFetched: true, afterRecord: false} {
-		r := sweepDesign(t, plain(design{Key: true, Commits: commits, CommitEvery: time.Second}), only("overtaken"))
-		if when := r.Cells[0].When(); strings.Contains(when, "killed") != isKilled {
-			t.Errorf("with commits %s, the cell says %q", commits, when)
-		}
+	inHeading := func(s *swept) []string { return []string{s.Cells[0].When()} }
+	for commits, gist := range map[commits]string{timerFetched: "the program was killed", afterRecord: "no kill has happened"} {
+		sweepDesign(t, plain(design{Key: true, Commits: commits, CommitEvery: time.Second}), only("overtaken")).want(t, says(inHeading, gist))
 	}
 }
 
 func TestStallWithoutFetch(t *testing.T) {
 	r := sweepDesign(t, plain(design{Key: true, OnFailure: staysStuck}), only("STORE/before/503"))
-	if !strings.Contains(r.String(), "the process stopped fetching") {
-		t.Error(r)
-	}
+	r.want(t, says(inText, "the process stopped fetching"))
 }
 
 func TestBadRecordBesideEarlyCommit(t *testing.T) {
