@@ -4,6 +4,7 @@ import (
 	"context"
 	"net"
 	"runtime"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -11,6 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/testkit/savedtext"
 	"github.com/fencepostmq/fencepost/kafkatest"
 )
 
@@ -23,7 +25,7 @@ func TestRetryWithoutPause(t *testing.T) {
 		return nil
 	}
 	_, err := run{produce: spin, limit: time.Hour, realLimit: time.Millisecond}.play(t)
-	if err == nil || !strings.Contains(err.Error(), "retries for ever without a pause") {
+	if err == nil || !strings.Contains(err.Error(), adviceOnSpin) {
 		t.Errorf("got %v, want an error that names the retries", err)
 	}
 }
@@ -38,12 +40,15 @@ func TestWhyTimeStops(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for advice, c := range map[string]struct{ wait, release func() }{
-		"a wait for a mutex":          {mu.Lock, mu.Unlock},
-		"from outside the function":   {func() { <-outside }, func() { close(outside) }},
-		"the network needs real time": {func() { l.Accept() }, func() { l.Close() }},
+	for name, c := range map[string]struct {
+		state         string // of the waiting goroutine
+		wait, release func()
+	}{
+		"a wait for a mutex":          {"sync.Mutex.Lock", mu.Lock, mu.Unlock},
+		"from outside the function":   {"chan receive", func() { <-outside }, func() { close(outside) }},
+		"the network needs real time": {"IO wait", func() { l.Accept() }, func() { l.Close() }},
 	} {
-		t.Run(advice, func(t *testing.T) {
+		t.Run(name, func(t *testing.T) {
 			var bubbles sync.WaitGroup
 			defer bubbles.Wait()
 			defer c.release()
@@ -55,13 +60,18 @@ func TestWhyTimeStops(t *testing.T) {
 					<-time.After(time.Second)
 				})
 			})
-			bubble, got := <-number, ""
-			for end := time.Now().Add(time.Minute); !strings.Contains(got, advice) && time.Now().Before(end); runtime.Gosched() {
-				got = goroutinesOf(bubble).whyTimeStops() // the worker may not have begun to wait
+			bubble := <-number
+			var all, active goroutines
+			isWaiting := func() bool { return len(active) == 1 && active[0].state == c.state }
+			for end := time.Now().Add(time.Minute); !isWaiting() && time.Now().Before(end); runtime.Gosched() {
+				all = goroutinesOf(bubble) // the worker may not have begun to wait
+				active = slices.DeleteFunc(slices.Clone(all), func(g goroutine) bool { return g.isDurable })
 			}
-			if !strings.Contains(got, advice) || !strings.Contains(got, "started by virtual.startWorker (stuck_test.go:") || strings.Count(got, "\n") != 2 {
-				t.Errorf("want one goroutine with its advice, got:\n%s", got)
+			got := all.whyTimeStops()
+			if !isWaiting() || !strings.Contains(got, "virtual.startWorker") || !strings.Contains(got, "stuck_test.go:") {
+				t.Fatalf("want one goroutine in the state %s, got:\n%s", c.state, got)
 			}
+			savedtext.Check(t, "", strings.Replace(got, active[0].String(), "THE GOROUTINE", 1))
 		})
 	}
 }

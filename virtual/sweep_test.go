@@ -4,10 +4,13 @@ import (
 	"context"
 	"os"
 	"os/exec"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/testkit/savedtext"
 	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -21,7 +24,11 @@ var (
 	acks1          = []kgo.Opt{kgo.DisableIdempotentWrite(), kgo.RequiredAcks(kgo.LeaderAck())}
 	lose, metadata = []string{"lose"}, []string{"metadata"}
 	duplicates     = threeOrders(sendOnce, kgo.DisableIdempotentWrite())
+	everything     = []string{"*"}
 )
+
+// ownLog is the name under which go test prints what a sweep logs outside its cells.
+const ownLog = "TestSweep"
 
 var sweeps = map[string]struct {
 	produce producer
@@ -32,100 +39,109 @@ var sweeps = map[string]struct {
 	timeout time.Duration         // for go test -timeout
 	option  kafkatest.SweepOption // or nil
 	passes  bool
-	want    []string // in the output
-	not     []string // in the output
+	want    []string // names and errors in the output
+	not     []string // the same
+	saves   []string // the cells whose messages are compared with saved texts
 }{
-	"idempotent": {produce: threeOrders(sendOnce), passes: true, want: []string{
-		"produce/before/outage/first", `program failed: with the fault "error INVALID_RECORD before produce`, "3 retries recognized",
-		"not tried: a send that the client gives up", "kgo.RecordDeliveryTimeout",
-	}},
+	"idempotent": {
+		produce: threeOrders(sendOnce), passes: true,
+		want: []string{"produce/before/outage/first", "kgo.RecordDeliveryTimeout"}, saves: []string{"produce/before/fatal/first", "produce/before/delay/each", "produce/before/long-outage/second"},
+	},
 	"transactional": {produce: threeOrders(sendInTransaction, kgo.TransactionalID("t")), passes: true, want: []string{"end_txn/after/delay/first"}},
 	"three brokers": {produce: threeOrders(sendOnce), broker: []kafkatest.Option{kafkatest.Brokers(3)}, passes: true, want: []string{"produce/after/lose/first"}},
 	"two partitions": {
 		produce: threeOrders(sendToTwoPartitions, kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.DefaultProduceTopic("wide")),
 		broker:  wide, passes: true,
-		want: []string{`exactly once: with the fault "error NOT_LEADER_OR_FOLLOWER before produce topic=wide partition=1`},
+		saves: []string{"produce/before/one-partition/first"},
 	},
-	"one cell by its name": {produce: threeOrders(sendOnce), cell: "produce/after/drop/last", passes: true, want: []string{"1 response lost"}},
+	"one cell by its name": {produce: threeOrders(sendOnce), cell: "produce/after/drop/last", passes: true, saves: []string{"produce/after/drop/last"}},
 	"duplicates allowed": {
 		produce: threeOrders(sendOnce, kgo.DisableIdempotentWrite()), broker: []kafkatest.Option{kafkatest.Expect("at-least-once")},
-		passes: true, want: []string{"is at least once"},
+		passes: true, saves: []string{"produce/before/delay/first"},
 	},
 
-	"no idempotence": {produce: threeOrders(sendOnce, kgo.DisableIdempotentWrite()), want: []string{
-		`duplicated: with the fault "drop after produce`, `duplicated: with the fault "delay 1m0s after produce`, "remove kgo.DisableIdempotentWrite",
-	}},
+	"no idempotence": {
+		produce: threeOrders(sendOnce, kgo.DisableIdempotentWrite()),
+		want:    []string{"kgo.DisableIdempotentWrite"}, saves: []string{"produce/after/drop/first", "produce/after/delay/first"},
+	},
 	"an allowed outcome":      {produce: duplicates, only: lostAck, option: kafkatest.SweepAllow("disconnect=duplicated"), passes: true},
-	"another allowed outcome": {produce: duplicates, only: lostAck, option: kafkatest.SweepAllow("disconnect=missing"), want: []string{"duplicated: "}},
-	"another allowed cell":    {produce: duplicates, only: lostAck, option: kafkatest.SweepAllow("produce/before/*"), want: []string{"duplicated: "}},
+	"another allowed outcome": {produce: duplicates, only: lostAck, option: kafkatest.SweepAllow("disconnect=missing"), saves: []string{"produce/after/disconnect/first"}},
+	"another allowed cell":    {produce: duplicates, only: lostAck, option: kafkatest.SweepAllow("produce/before/*"), saves: []string{"produce/after/disconnect/first"}},
 	"ignores an error in an outage": {
 		produce: threeOrders(ignoreError, kgo.DisableIdempotentWrite(), kgo.RecordRetries(1), kgo.MetadataMinAge(10*time.Millisecond)),
-		only:    []string{"produce/before/outage"}, want: []string{`missing: with the fault "error NOT_LEADER_OR_FOLLOWER before produce for=3s`},
+		only:    []string{"produce/before/outage"}, saves: []string{"produce/before/outage/first"},
 	},
-	"ignores an error": {produce: threeOrders(ignoreError), only: []string{"produce"}, want: []string{
-		`missing: with the fault "error INVALID_RECORD before produce`, "check the result of each send",
-	}},
-	"resends after its deadline": {produce: threeOrders(resendAfterDeadline), want: []string{
-		`duplicated: with the fault "drop after produce`, "sent again with a new sequence number",
-	}},
+	"ignores an error":           {produce: threeOrders(ignoreError), only: []string{"produce"}, saves: []string{"produce/before/fatal/first"}},
+	"resends after its deadline": {produce: threeOrders(resendAfterDeadline), saves: []string{"produce/after/drop/first"}},
 
-	"gives up at EOF": {produce: withoutRetryEOF, only: []string{"init_producer_id"}, passes: true, want: []string{"passes, because no record had been sent"}},
+	"gives up at EOF": {produce: withoutRetryEOF, only: []string{"init_producer_id"}, passes: true, saves: []string{"init_producer_id/before/disconnect/first"}},
 	"gives up at EOF, strict": {
-		produce: withoutRetryEOF, broker: strict, want: []string{"has reported the error", "kgo.AlwaysRetryEOF()", "without kafkatest.Strict this error passes"},
+		produce: withoutRetryEOF, broker: strict, want: []string{"kgo.AlwaysRetryEOF()", "kafkatest.Strict"}, saves: []string{"init_producer_id/before/disconnect/first"},
 	},
-	"a deadline":         {produce: threeOrders(withDeadline), passes: true, want: []string{"passes, because the function has waited", "stored once, or not at all"}},
-	"a deadline, strict": {produce: threeOrders(withDeadline), broker: strict, only: []string{"drop"}, want: []string{"let the client retry for longer"}},
+	"a deadline":         {produce: threeOrders(withDeadline), passes: true, saves: []string{"produce/before/retriable/first"}},
+	"a deadline, strict": {produce: threeOrders(withDeadline), broker: strict, only: []string{"drop"}, saves: []string{"init_producer_id/before/drop/first"}},
 	"gives up at once": {
 		produce: threeOrders(sendOnce, kgo.RecordRetries(0), kgo.MetadataMinAge(10*time.Millisecond)), only: []string{"produce/before/retriable"},
-		want: []string{"let the client retry for longer", `kafkatest.SweepAllow("*=program failed")`}, not: []string{"passes"},
+		want: []string{`kafkatest.SweepAllow("*=program failed")`}, saves: everything,
 	},
 	"may give up": {
 		produce: threeOrders(sendOnce, kgo.RecordRetries(0), kgo.MetadataMinAge(10*time.Millisecond)), only: []string{"produce/before/retriable"},
-		option: kafkatest.SweepAllow("*=program failed"), passes: true, want: []string{"the options of the sweep allow that"},
+		option: kafkatest.SweepAllow("*=program failed"), passes: true, saves: []string{"produce/before/retriable/first"},
 	},
-	"may give up, and loses":   {produce: threeOrders(ignoreError), only: []string{"produce/before/fatal"}, option: kafkatest.SweepAllow("*=program failed"), want: []string{"missing: "}},
+	"may give up, and loses": {
+		produce: threeOrders(ignoreError), only: []string{"produce/before/fatal"}, option: kafkatest.SweepAllow("*=program failed"),
+		saves: []string{"produce/before/fatal/first"},
+	},
 	"may keep what has failed": {produce: threeOrders(ignoreTimeout, givesUp), only: longOutage, option: kafkatest.SweepAllow("long-outage=missing"), passes: true},
 	"an unknown outcome":       {produce: threeOrders(sendOnce), option: kafkatest.SweepAllow("*=gone"), want: []string{`SweepAllow "*=gone": unknown outcome`}},
 	"a negative outage":        {produce: threeOrders(sendOnce), option: kafkatest.SweepOutage(-time.Second), want: []string{"invalid SweepOutage -1s"}},
 	"a longer outage": {
 		produce: threeOrders(inLoop(sendOnce), kgo.RecordDeliveryTimeout(90*time.Minute)), only: []string{"produce/after/long-outage"},
-		option: kafkatest.SweepOutage(2 * time.Hour), want: []string{`duplicated: with the fault "outage 2h0m0s after`},
+		option: kafkatest.SweepOutage(2 * time.Hour), saves: []string{"produce/after/long-outage/second"},
 	},
 	"a short delay": {
 		produce: threeOrders(sendOnce), only: []string{"produce/after/delay"}, option: kafkatest.SweepDelay(time.Second), passes: true,
-		want: []string{"the delay has caused no retry (use kafkatest.SweepDelay(25*time.Second))"},
+		want: []string{"kafkatest.SweepDelay(25*time.Second)"}, saves: []string{"produce/after/delay/first"},
 	},
-	"the advised delay": {produce: threeOrders(sendOnce), only: []string{"delay"}, option: kafkatest.SweepDelay(25 * time.Second), passes: true, not: []string{"not tried"}},
+	"the advised delay": {produce: threeOrders(sendOnce), only: []string{"delay"}, option: kafkatest.SweepDelay(25 * time.Second), passes: true, saves: everything},
 
-	"acks=1":                   {produce: threeOrders(sendOnce, acks1...), only: lose, want: []string{"falsely acknowledged: ", "use acks=all", `kafkatest.SweepAllow("lose")`}},
+	"acks=1": {
+		produce: threeOrders(sendOnce, acks1...), only: lose,
+		want: []string{"acks=all", `kafkatest.SweepAllow("lose")`}, saves: []string{"produce/after/lose/first"},
+	},
 	"acks=1, allowed":          {produce: threeOrders(sendOnce, acks1...), only: lose, option: kafkatest.SweepAllow("lose"), passes: true},
-	"acks=1 in a second topic": {produce: withAudit(sendOnce, acks1...), broker: wide, only: lose, want: []string{`falsely acknowledged: with the fault "crash lose 500ms after produce topic=wide`}},
-	"acks=1 after acks=all":    {produce: withSecondProducer(acks1...), only: lose, want: []string{"falsely acknowledged: ", "acks=1"}},
+	"acks=1 in a second topic": {produce: withAudit(sendOnce, acks1...), broker: wide, only: lose, saves: []string{"produce/after/lose/first"}},
+	"acks=1 after acks=all":    {produce: withSecondProducer(acks1...), only: lose, want: []string{"acks=1"}, saves: []string{"produce/after/lose/first"}},
 	"acks=all":                 {produce: duplicates, only: lose, want: []string{`SweepOnly("lose") matches no cell`}},
 
-	"forgets its sequence numbers": {produce: forgetsSequences(true), only: metadata, want: []string{
-		"falsely acknowledged: ", "after a Metadata response had UNKNOWN_TOPIC_OR_PARTITION", "upgrade the client library",
-	}},
-	"forgets them, fatal allowed":        {produce: forgetsSequences(true), only: metadata, option: kafkatest.SweepAllow("fatal"), want: []string{"falsely acknowledged: "}},
-	"keeps its sequence numbers":         {produce: forgetsSequences(false), only: metadata, passes: true, want: []string{`exactly once: with the fault "hide after produce`}},
-	"drops a record of an unknown topic": {produce: threeOrders(ignoreError, kgo.UnknownTopicRetries(0)), only: metadata, want: []string{"missing: "}},
+	"forgets its sequence numbers": {produce: forgetsSequences(true), only: metadata, saves: []string{"produce/after/metadata/first"}},
+	"forgets them, fatal allowed": {
+		produce: forgetsSequences(true), only: metadata, option: kafkatest.SweepAllow("fatal"),
+		saves: []string{"produce/after/metadata/first"},
+	},
+	"keeps its sequence numbers":         {produce: forgetsSequences(false), only: metadata, passes: true, saves: []string{"produce/after/metadata/first"}},
+	"drops a record of an unknown topic": {produce: threeOrders(ignoreError, kgo.UnknownTopicRetries(0)), only: metadata, saves: []string{"produce/after/metadata/first"}},
 	"a dead letter for an unknown topic": {
-		produce: threeOrders(resendsAs(deadLetter), kgo.UnknownTopicRetries(0)), broker: wide, only: metadata, want: []string{`UNDECIDED: with the fault "hide`},
+		produce: threeOrders(resendsAs(deadLetter), kgo.UnknownTopicRetries(0)), broker: wide, only: metadata, saves: []string{"produce/after/metadata/first"},
 	},
 	"drops it, fatal allowed": {produce: threeOrders(ignoreError, kgo.UnknownTopicRetries(0)), only: metadata, option: kafkatest.SweepAllow("fatal=missing"), passes: true},
 
-	"ignores an error in a second topic": {produce: withAudit(ignoreError), broker: wide, only: []string{"produce/before/fatal"}, want: []string{
-		`missing: with the fault "error INVALID_RECORD before produce topic=wide`, `kafkatest.SweepAllow("produce/before/fatal/first-in-wide")`,
-	}},
+	"ignores an error in a second topic": {
+		produce: withAudit(ignoreError), broker: wide, only: []string{"produce/before/fatal"},
+		want: []string{`kafkatest.SweepAllow("produce/before/fatal/first-in-wide")`}, saves: []string{"produce/before/fatal/first-in-wide"},
+	},
 	"checks its second topic": {produce: withAudit(sendOnce), broker: wide, only: []string{"produce/before/fatal"}, passes: true, want: []string{"fatal/first-in-wide"}},
 
-	"a loop in a second topic": {produce: withAudit(inLoop(sendOnce)), broker: wide, only: longOutage, want: []string{`duplicated: with the fault "outage 10m0s after produce topic=wide`}},
+	"a loop in a second topic": {produce: withAudit(inLoop(sendOnce)), broker: wide, only: longOutage, saves: []string{"produce/after/long-outage/first-in-wide"}},
 	"a second topic, allowed": {
 		produce: withAudit(inLoop(sendOnce)), broker: wide, only: longOutage, option: kafkatest.SweepAllow("produce/after/long-outage/second=duplicated"), passes: true,
 	},
-	"a second topic, skipped":   {produce: withAudit(inLoop(sendOnce)), broker: wide, only: longOutage, skip: []string{"produce/after/long-outage/second"}, passes: true},
-	"a hang in a second topic":  {produce: withAudit(hangAfterError), broker: wide, only: longOutage, want: []string{"UNDECIDED: hung: ", `kafkatest.SweepAllow("long-outage=hung")`}},
-	"a record that is buffered": {produce: neverFlushes, want: []string{"before it flushes"}, not: []string{"partition"}},
+	"a second topic, skipped": {produce: withAudit(inLoop(sendOnce)), broker: wide, only: longOutage, skip: []string{"produce/after/long-outage/second"}, passes: true},
+	"a hang in a second topic": {
+		produce: withAudit(hangAfterError), broker: wide, only: longOutage,
+		want: []string{`kafkatest.SweepAllow("long-outage=hung")`}, saves: []string{"produce/after/long-outage/first-in-wide"},
+	},
+	"a record that is buffered": {produce: neverFlushes, want: []string{"flush"}, not: []string{"partition"}},
 
 	"a retry with a new timestamp": {
 		produce: threeOrders(func(ctx context.Context, client *kgo.Client, order string) error {
@@ -135,94 +151,106 @@ var sweeps = map[string]struct {
 			}
 			return err
 		}, kgo.DisableIdempotentWrite(), kgo.RecordRetries(0), kgo.MetadataMinAge(10*time.Millisecond)),
-		only: []string{"produce/before/retriable/first"}, passes: true, want: []string{"passes, because the client has sent the request again"},
+		only: []string{"produce/before/retriable/first"}, passes: true, saves: []string{"produce/before/retriable/first"},
 	},
 
 	"the client gives up": {
 		produce: threeOrders(sendOnce, givesUp), broker: strict, only: longOutage, passes: true,
-		want: []string{`program failed: with the fault "outage 10m0s after produce attempt=1 nth=2"`}, not: []string{"not tried"},
+		saves: everything,
 	},
-	"a loop": {produce: threeOrders(inLoop(sendOnce), givesUp), only: longOutage, want: []string{
-		`duplicated: with the fault "outage 10m0s after`, `exactly once: with the fault "outage 10m0s before`, "leave retries to the client", `kafkatest.Expect("at-least-once")`,
-	}},
-	"a loop around a deadline": {produce: threeOrders(inLoop(withDeadline)), only: longOutage, want: []string{`duplicated: with the fault "outage 10m0s after`}},
-	"a loop with new values":   {produce: threeOrders(inLoop(withTime), givesUp), only: longOutage, want: []string{`wrong count: with the fault "outage 10m0s after`}},
+	"a loop": {
+		produce: threeOrders(inLoop(sendOnce), givesUp), only: longOutage,
+		want: []string{`kafkatest.Expect("at-least-once")`}, saves: []string{"produce/after/long-outage/second", "produce/before/long-outage/second"},
+	},
+	"a loop around a deadline": {produce: threeOrders(inLoop(withDeadline)), only: longOutage, saves: []string{"produce/after/long-outage/second"}},
+	"a loop with new values":   {produce: threeOrders(inLoop(withTime), givesUp), only: longOutage, saves: []string{"produce/after/long-outage/second"}},
 	"a loop, at least once": {
-		produce: threeOrders(inLoop(sendOnce), givesUp), broker: []kafkatest.Option{kafkatest.Expect("at-least-once")}, passes: true, want: []string{"is at least once"},
+		produce: threeOrders(inLoop(sendOnce), givesUp), broker: []kafkatest.Option{kafkatest.Expect("at-least-once")}, passes: true,
+		saves: []string{"produce/after/long-outage/second"},
 	},
 	"a loop around a transaction": {
 		produce: threeOrders(inLoop(abortAfterError), kgo.TransactionalID("t"), kgo.RecordRetries(3)), only: longOutage, passes: true,
-		want: []string{`exactly once: with the fault "outage 10m0s after`, "1 record aborted"},
+		saves: []string{"produce/after/long-outage/second"},
 	},
-	"a loop, fatal skipped": {produce: threeOrders(inLoop(sendOnce), givesUp), only: longOutage, skip: []string{"fatal"}, want: []string{"duplicated: "}},
+	"a loop, fatal skipped": {produce: threeOrders(inLoop(sendOnce), givesUp), only: longOutage, skip: []string{"fatal"}, saves: []string{"produce/after/long-outage/second"}},
 	"a loop, outage skipped": {
 		produce: threeOrders(inLoop(sendOnce), givesUp), skip: []string{"outage"}, passes: true, want: []string{"produce/after/drop"}, not: longOutage,
 	},
-	"ignores a timeout": {produce: threeOrders(ignoreTimeout, givesUp), only: longOutage, want: []string{
-		`missing: with the fault "outage 10m0s before`, `kafkatest.SweepAllow("long-outage=missing") accepts that`,
-	}},
+	"ignores a timeout": {
+		produce: threeOrders(ignoreTimeout, givesUp), only: longOutage,
+		want: []string{`kafkatest.SweepAllow("long-outage=missing")`}, saves: []string{"produce/before/long-outage/second"},
+	},
 	"a second attempt that differs": {
 		produce: threeOrders(resendsAs(secondAttempt), givesUp), broker: []kafkatest.Option{kafkatest.Expect("at-least-once")}, only: longOutage,
-		want: []string{`UNDECIDED: with the fault "outage 10m0s before`, "kafkatest.Identity"},
+		want: []string{"kafkatest.Identity"}, saves: []string{"produce/before/long-outage/second"},
 	},
 	"a dead letter": {
 		produce: threeOrders(resendsAs(deadLetter), givesUp), broker: wide, only: []string{"produce/before/long-outage"},
-		want: []string{`UNDECIDED: with the fault "outage 10m0s before`, `kafkatest.SweepAllow("long-outage=undecided")`}, not: []string{"exactly once"},
+		want: []string{`kafkatest.SweepAllow("long-outage=undecided")`}, saves: everything,
 	},
 	"a dead letter, allowed": {produce: threeOrders(resendsAs(deadLetter), givesUp), broker: wide, only: longOutage, option: kafkatest.SweepAllow("long-outage=undecided"), passes: true},
 	"an outcome, allowed":    {produce: duplicates, only: lostAck, option: kafkatest.SweepAllow("duplicated"), passes: true, not: []string{"matches no cell"}},
-	"equal records":          {produce: heartbeats, only: longOutage, passes: true, want: []string{`program failed: with the fault "outage 10m0s after`}},
+	"equal records":          {produce: heartbeats, only: longOutage, passes: true, saves: []string{"produce/after/long-outage/second"}},
 	"keeps what has failed": {
-		produce: threeOrders(ignoreError, givesUp), only: longOutage, skip: []string{"fatal"}, passes: true, want: []string{`missing: with the fault "outage 10m0s before`},
+		produce: threeOrders(ignoreError, givesUp), only: longOutage, skip: []string{"fatal"}, passes: true, saves: []string{"produce/before/long-outage/second"},
 	},
-	"hangs in a lenient cell": {produce: threeOrders(hangAfterError, givesUp), only: longOutage, want: []string{`hung: with the fault "outage 10m0s before`}},
+	"hangs in a lenient cell": {produce: threeOrders(hangAfterError, givesUp), only: longOutage, saves: []string{"produce/before/long-outage/second"}},
 	"many in flight": {
 		produce: manyInFlight(), broker: []kafkatest.Option{kafkatest.Ordered()}, only: longOutage, passes: true,
-		want: []string{`exactly once: with the fault "outage 10m0s before`, `exactly once: with the fault "outage 10m0s after`, "not tried"},
+		saves: []string{"produce/before/long-outage/second", "produce/after/long-outage/second"},
 	},
-	"many in flight, and gives up": {produce: manyInFlight(givesUp), only: longOutage, passes: true, want: []string{"program failed: "}, not: []string{"not tried"}},
+	"many in flight, and gives up": {produce: manyInFlight(givesUp), only: longOutage, passes: true, saves: everything},
 	"hardly any backoff": {
 		produce: threeOrders(sendOnce, kgo.MetadataMinAge(10*time.Millisecond), kgo.RetryBackoffFn(func(int) time.Duration { return time.Millisecond })),
-		only:    []string{"produce/after/long-outage"}, passes: true, want: []string{"not tried: a send that the client gives up", "raise its backoff"},
+		only:    []string{"produce/after/long-outage"}, passes: true, saves: []string{"produce/after/long-outage/second"},
 	},
 	"a large record": { // the client would give up after 600 retries
 		produce: threeOrders(func(ctx context.Context, client *kgo.Client, order string) error {
 			return sendOnce(ctx, client, strings.Repeat(order, 100_000))
 		}, givesUp, kgo.ProducerBatchCompression(kgo.NoCompression()), kgo.MetadataMinAge(10*time.Millisecond), kgo.RetryBackoffFn(func(int) time.Duration { return 200 * time.Millisecond })),
-		only: []string{"produce/after/long-outage"}, passes: true, want: []string{"not tried: a send that the client gives up", "smaller records"},
+		only: []string{"produce/after/long-outage"}, passes: true, saves: []string{"produce/after/long-outage/second"},
 	},
 
 	"reports each record": {
 		produce: reportsAll(func(own, _ error) bool { return own == nil }), broker: wide, passes: true,
-		want: []string{`program failed: with the fault "error INVALID_RECORD before produce topic=wide partition=1`},
+		saves: []string{"produce/before/one-partition-fatal/first"},
 	},
 	"reports all with the first": {
 		produce: reportsAll(func(_, ofFirst error) bool { return ofFirst == nil }), broker: wide, only: []string{"one-partition-fatal"},
-		want: []string{"falsely acknowledged: ", `value "order 1" is not stored, although the program has reported it as written`},
+		saves: []string{"produce/before/one-partition-fatal/first"},
 	},
 
-	"intercepted": {produce: intercepted((*kafkatest.Call).Next), passes: true, want: []string{"3 retries recognized"}},
+	"intercepted": {produce: intercepted((*kafkatest.Call).Next), passes: true, saves: []string{"produce/before/delay/each"}},
 	"intercepted wrongly": {
 		produce: intercepted(func(*kafkatest.Call) (kmsg.Response, error) { return &kmsg.FetchResponse{}, nil }), want: []string{"Intercept returned a *kmsg.FetchResponse"},
 	},
 
 	"real time, no idempotence": {
-		produce: overTCP(kgo.DisableIdempotentWrite()), option: RealTime(0), cell: "produce/after/disconnect/last", want: []string{`duplicated: with the fault "disconnect after produce`},
+		produce: overTCP(kgo.DisableIdempotentWrite()), option: RealTime(0), cell: "produce/after/disconnect/last", saves: []string{"produce/after/disconnect/last"},
 	},
-	"real time, no client":     {produce: func(context.Context, *kafkatest.Broker) error { return nil }, option: RealTime(0), want: []string{"no client has connected: give it b.Addr()"}},
+	"real time, no client": {
+		produce: func(context.Context, *kafkatest.Broker) error { return nil }, option: RealTime(0),
+		want: []string{"b.Addr()"}, saves: []string{ownLog},
+	},
 	"real time, negative":      {produce: overTCP(), option: RealTime(-1), want: []string{"invalid RealTime(-1)"}},
 	"real time, short timeout": {produce: overTCP(), option: RealTime(0), timeout: 9 * time.Second, want: []string{"go test -timeout leaves this run too little time"}},
 
-	"without Dial":              {produce: withoutDial, want: []string{"no client has connected", "b.Dial", "virtual.RealTime"}},
-	"never closed":              {produce: closesIf(func(error) bool { return false }), want: []string{"even without faults", "started by kgo.NewClient (client.go:", "never closed"}},
-	"not closed after an error": {produce: closesIf(func(err error) bool { return err == nil }), only: []string{"fatal"}, passes: true, want: []string{"left behind", "kgo.NewClient"}},
-	"retries for ever":          {produce: threeOrders(retryForEver), only: []string{"fatal"}, want: []string{"hung: ", "retries or waits for ever", "your function: chan receive in virtual.retryForEver"}},
+	"without Dial": {produce: withoutDial, want: []string{"b.Dial", "virtual.RealTime"}, saves: []string{ownLog}},
+	"never closed": {produce: closesIf(func(error) bool { return false }), want: []string{"kgo.NewClient"}, saves: []string{ownLog}},
+	"not closed after an error": {
+		produce: closesIf(func(err error) bool { return err == nil }), only: []string{"fatal"}, passes: true,
+		want: []string{"kgo.NewClient"}, saves: []string{"produce/before/fatal/first"},
+	},
+	"retries for ever": {
+		produce: threeOrders(retryForEver), only: []string{"fatal"},
+		want: []string{"chan receive", "virtual.retryForEver"}, saves: []string{"produce/before/fatal/each"},
+	},
 	"client retries for ever": {
 		produce: threeOrders(sendOnce), broker: []kafkatest.Option{kafkatest.Fault("drop after produce times=all")},
-		want: []string{"did not return within 1h0m0s of virtual time", "retries or waits for ever"},
+		saves: []string{ownLog},
 	},
 	"missing topic": {produce: threeOrders(sendOnce, kgo.DefaultProduceTopic("other")), want: []string{`kafkatest.Topic("other", 1)`}},
-	"no record":     {produce: func(context.Context, *kafkatest.Broker) error { return nil }, want: []string{"produced nothing"}},
+	"no record":     {produce: func(context.Context, *kafkatest.Broker) error { return nil }, saves: []string{ownLog}},
 	"no cell":       {produce: threeOrders(sendOnce), only: []string{"dorp"}, want: []string{`SweepOnly("dorp") matches no cell`, "leave no cell"}},
 	"a port":        {produce: threeOrders(sendOnce), broker: []kafkatest.Option{kafkatest.Listen("127.0.0.1:0")}, want: []string{"uses the network"}},
 }
@@ -239,7 +267,7 @@ func intercepted(f func(*kafkatest.Call) (kmsg.Response, error)) producer {
 func TestSweep(t *testing.T) {
 	const variable = "FENCEPOST_TEST_SWEEP"
 	if c, ok := sweeps[os.Getenv(variable)]; ok {
-		options := []kafkatest.SweepOption{kafkatest.SweepBroker(append(c.broker, kafkatest.Topic("orders", 1))...), kafkatest.SweepOnly(c.only...), kafkatest.SweepSkip(c.skip...)}
+		options := []kafkatest.SweepOption{kafkatest.SweepBroker(append(c.broker, kafkatest.Topic("orders", 1), kafkatest.Seed(42))...), kafkatest.SweepOnly(c.only...), kafkatest.SweepSkip(c.skip...)}
 		if c.option != nil {
 			options = append(options, c.option)
 		}
@@ -264,9 +292,40 @@ func TestSweep(t *testing.T) {
 					t.Errorf("the output has %q", unwanted)
 				}
 			}
+			if c.saves != nil {
+				savedtext.Check(t, "", messagesOf(t, string(out), c.saves))
+			}
 			if t.Failed() {
 				t.Logf("%s", out)
 			}
 		})
 	}
+}
+
+var (
+	// testLog matches the name of a cell, or ownLog, and the lines that go test -v prints below it.
+	testLog = regexp.MustCompile(`(?m)^=== \w+ +(?:TestSweep/)?(\S+)\n((?:    .*\n)+)`)
+	// unstable matches the indent and position of a message, and a line about a goroutine, because their order varies.
+	unstable = regexp.MustCompile(`(?m)^.*\.go:\d+\).*\n|^    (\w+\.go:\d+: |    )`)
+)
+
+// messagesOf returns what some cells have logged, and whether they have failed.
+func messagesOf(t *testing.T, out string, cells []string) (messages string) {
+	t.Helper()
+	for _, m := range testLog.FindAllStringSubmatch(out, -1) {
+		name, log := m[1], m[2]
+		if !slices.Contains(cells, name) && !slices.Equal(cells, everything) {
+			continue
+		}
+		if strings.Contains(out, "--- FAIL: TestSweep/"+name+" ") {
+			name += " fails"
+		}
+		messages += "=== " + name + "\n" + unstable.ReplaceAllString(log, "")
+	}
+	for _, name := range cells {
+		if !strings.Contains(messages, "=== "+strings.TrimSuffix(name, "*")) {
+			t.Errorf("%s has logged nothing", name)
+		}
+	}
+	return messages
 }

@@ -8,10 +8,9 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kgo"
-
 	"github.com/fencepostmq/fencepost/internal/fault"
 	"github.com/fencepostmq/fencepost/kafkatest"
+	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 func TestWatchdog(t *testing.T) {
@@ -46,7 +45,7 @@ func TestWatchdog(t *testing.T) {
 				if _, ends := w.await(ended); ends != c.ends || time.Since(began) != c.waits {
 					t.Errorf("got %t after %s, want %t after %s", ends, time.Since(began), c.ends, c.waits)
 				}
-				if err := w.failure(nil); !c.ends && strings.Contains(err.Error(), "still retrying") != c.blamesRetries {
+				if err := w.failure(nil); !c.ends && strings.Contains(err.Error(), "kafkatest.SweepSkip") != c.blamesRetries {
 					t.Errorf("got %v", err)
 				}
 			})

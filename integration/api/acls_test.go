@@ -2,9 +2,11 @@ package api
 
 import (
 	"errors"
+	"slices"
 	"strings"
 	"testing"
 
+	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -134,8 +136,10 @@ func TestVerdictOfDeniedBatch(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if text := v.String(); !strings.Contains(text, "rejected with TOPIC_AUTHORIZATION_FAILED") || strings.Contains(text, "caused by") {
-		t.Errorf("the verdict does not name the denial as the only cause:\n%s", text)
+	missing := findingsOf(v, verdict.Missing)
+	hasRule := func(f verdict.Finding) bool { return f.Rule != "" }
+	if len(missing) == 0 || !strings.Contains(missing[0].Text, "TOPIC_AUTHORIZATION_FAILED") || slices.ContainsFunc(missing, hasRule) {
+		t.Errorf("the verdict does not name the denial as the only cause:\n%s", v)
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"slices"
 	"strings"
 	"sync"
 	"syscall"
@@ -15,6 +16,8 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/internal/testkit/savedtext"
+	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -348,15 +351,18 @@ func TestClusterInVerdict(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, want := range []string{
-		`caused by "crash 20ms after produce attempt=1"`,
-		"brokers: 1 crash, 2 leaders moved",
-		"no other broker could lead a partition while its broker was down, because it has one replica",
-	} {
-		if !strings.Contains(v.String(), want) {
-			t.Errorf("the verdict does not contain %q:\n%s", want, v)
+	var rules []string
+	notes := v.Notes
+	for _, topic := range v.Topics {
+		notes = append(notes, topic.Notes...)
+		for _, f := range topic.Findings {
+			rules = append(rules, f.Rule)
 		}
 	}
+	if !slices.Contains(rules, "crash 20ms after produce attempt=1") || v.Cluster != (verdict.ClusterCounts{Crashes: 1, LeadersMoved: 2}) || len(notes) == 0 {
+		t.Errorf("want a finding of the rule, 1 crash, 2 moved leaders and a note:\n%s", v)
+	}
+	savedtext.Check(t, "notes", strings.Join(notes, "\n"))
 	for _, e := range b.Events() {
 		if e.Node < 1 || e.Node > 3 {
 			t.Errorf("an event of broker %d: %s", e.Node, e)

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/server"
+	"github.com/fencepostmq/fencepost/internal/testkit/savedtext"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -132,10 +133,16 @@ func TestMoveWithOneBroker(t *testing.T) {
 func TestVerdictOfSuite(t *testing.T) {
 	plain, noRetry := kgo.DisableIdempotentWrite(), kgo.RecordRetries(0)
 	warm := func(s stockTest) { s.send(s.client(), "", "takes the rejection of the first batch") }
+	counts := func(want verdict.SuiteCounts) func(kafkatest.Verdict) bool {
+		return func(v kafkatest.Verdict) bool { return *v.Suite == want }
+	}
+	has := func(kind verdict.Kind) func(kafkatest.Verdict) bool {
+		return func(v kafkatest.Verdict) bool { return len(findingsOf(v, kind)) > 0 }
+	}
 	for name, c := range map[string]struct {
 		play   func(stockTest)
 		result verdict.Result
-		want   string
+		want   func(kafkatest.Verdict) bool
 	}{
 		"equal records and input that is read again": {func(s stockTest) {
 			for range 2 {
@@ -144,50 +151,53 @@ func TestVerdictOfSuite(t *testing.T) {
 				consumer.PollFetches(s.Context())
 				consumer.Close()
 			}
-		}, verdict.ResultPassed, "2 batches: 2 retries"},
+		}, verdict.ResultPassed, counts(verdict.SuiteCounts{Hits: 2, Retries: 2})},
 		"a record that is too large": {func(s stockTest) {
 			s.send(s.client(), "o-1", strings.Repeat("x", 2000))
 			s.send(s.client(), "o-2", "order")
 			s.send(s.client(), "o-2", "order")
-		}, verdict.ResultPassed, "1 record is not judged"},
+		}, verdict.ResultPassed, func(v kafkatest.Verdict) bool { return len(v.Topics[0].Notes) == 1 }},
 		"an open transaction": {func(s stockTest) {
 			client := s.client(kgo.TransactionalID("billing"))
 			client.BeginTransaction()
 			s.send(client, "o-1", "order")
-		}, verdict.ResultPassed, "1 retry"},
+		}, verdict.ResultPassed, counts(verdict.SuiteCounts{Hits: 1, Retries: 1})},
 		"acks=0": {func(s stockTest) {
 			s.send(s.client(plain, kgo.RequiredAcks(kgo.NoAck())), "o-1", "order")
 			synctest.Wait()
-		}, verdict.ResultPassed, "hit 0 batches"},
-		"acks=1":           {func(s stockTest) { s.send(s.client(plain, kgo.RequiredAcks(kgo.LeaderAck())), "o-1", "order") }, verdict.ResultFailed, "duplicated  offsets 0 and 1"},
-		"an ignored error": {func(s stockTest) { s.send(s.client(plain, noRetry), "o-1", "order") }, verdict.ResultFailed, "missing"},
+		}, verdict.ResultPassed, counts(verdict.SuiteCounts{})},
+		"acks=1":           {func(s stockTest) { s.send(s.client(plain, kgo.RequiredAcks(kgo.LeaderAck())), "o-1", "order") }, verdict.ResultFailed, has(verdict.Duplicated)},
+		"an ignored error": {func(s stockTest) { s.send(s.client(plain, noRetry), "o-1", "order") }, verdict.ResultFailed, has(verdict.Missing)},
 		"the key again after a rejection": {func(s stockTest) {
 			s.send(s.client(plain, noRetry), "o-1", "at 10:00")
 			s.send(s.client(), "o-1", "at 10:01")
-		}, verdict.ResultUndecided, "--identity orders:key"},
+		}, verdict.ResultUndecided, func(v kafkatest.Verdict) bool { return strings.Contains(v.String(), "--identity orders:key") }},
 		"no write after an error": {func(s stockTest) {
 			warm(s)
 			s.send(s.client(plain, noRetry), "o-1", "order")
-		}, verdict.ResultPassed, "1 retry, 1 untested record"},
+		}, verdict.ResultPassed, counts(verdict.SuiteCounts{Hits: 2, Retries: 1, Untested: 1})},
 		"a write after an error": {func(s stockTest) {
 			warm(s)
 			s.send(s.client(plain, noRetry), "o-1", "at 10:00")
 			s.send(s.client(), "o-1", "at 10:01")
-		}, verdict.ResultUndecided, "unconfirmed"},
+		}, verdict.ResultUndecided, has(verdict.Unconfirmed)},
 		"the retry of a client that is still open": {func(s stockTest) {
 			warm(s)
 			old := s.client(plain, kgo.MaxVersions(versionsWithoutHint()))
 			old.Produce(context.Background(), kgo.KeyStringRecord("o-1", "order"), nil)
 			synctest.Wait()
-		}, verdict.ResultFailed, "duplicated"},
-		"a stated count": {func(s stockTest) { warm(s); s.Expect("orders", 2) }, verdict.ResultFailed, "wrong count"},
+		}, verdict.ResultFailed, has(verdict.Duplicated)},
+		"a stated count": {func(s stockTest) { warm(s); s.Expect("orders", 2) }, verdict.ResultFailed, has(verdict.WrongCount)},
 	} {
 		t.Run(name, func(t *testing.T) {
 			inStockTest(t, func(s stockTest) {
 				c.play(s)
 				v, err := s.Verdict(s.Context(), kafkatest.Query{Final: true, Wait: time.Minute})
-				if got := v.String() + v.Suite.String(); err != nil || v.State.Result() != c.result || !strings.Contains(got, c.want) {
-					s.Errorf("got %s (%v), want %s and %q:\n%s", v.State.Result(), err, c.result, c.want, got)
+				if err != nil || v.State.Result() != c.result || !c.want(v) {
+					s.Fatalf("got %s (%v), want %s:\n%s%s", v.State.Result(), err, c.result, v, v.Suite)
+				}
+				if notes := v.Topics[0].Notes; len(notes) > 0 {
+					savedtext.Check(t, "notes", strings.Join(notes, "\n"))
 				}
 			}, dropAcks)
 		})

@@ -4,6 +4,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/fencepostmq/fencepost/internal/testkit/savedtext"
+	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
@@ -18,20 +20,21 @@ func TestExpectStored(t *testing.T) {
 		return []byte(s)
 	}
 	for name, c := range map[string]struct {
-		named  []named
-		before func(*kafkatest.Broker) error // the verdict
-		passes bool
-		want   string
+		named    []named
+		before   func(*kafkatest.Broker) error // the verdict
+		passes   bool
+		hasLimit bool
+		want     string // the record that is falsely acknowledged
 	}{
 		"by key, by value and by both": {named: []named{{"orders", "k", ""}, {"orders", "", "a"}, {"orders", "k", "b"}}, passes: true},
-		"another value":                {named: []named{{"orders", "k", "c"}}, want: `falsely acknowledged  key "k" is not stored, although`},
-		"more often than stored":       {named: []named{{"orders", "", "a"}, {"orders", "", "a"}}, want: `value "a" is not stored`},
-		"in an open transaction":       {named: []named{{"drafts", "", "open"}}, want: `value "open" is not stored`},
-		"in a topic that is unknown":   {named: []named{{"ordres", "k", ""}}, want: "ordres is not exactly once"},
+		"another value":                {named: []named{{"orders", "k", "c"}}, want: `key "k"`},
+		"more often than stored":       {named: []named{{"orders", "", "a"}, {"orders", "", "a"}}, want: `value "a"`},
+		"in an open transaction":       {named: []named{{"drafts", "", "open"}}, want: `value "open"`},
+		"in a topic that is unknown":   {named: []named{{"ordres", "k", ""}}, want: `key "k"`},
 		"in an ignored topic":          {named: []named{{"drafts-log", "k", ""}}, passes: true},
 		"before a reset":               {named: []named{{"orders", "k", "c"}}, before: func(b *kafkatest.Broker) error { b.Reset(); return nil }, passes: true},
 		"removed by compaction": {
-			named: []named{{"orders", "k", "a"}}, before: func(b *kafkatest.Broker) error { return b.Compact("orders") }, passes: true, want: "were not looked up",
+			named: []named{{"orders", "k", "a"}}, before: func(b *kafkatest.Broker) error { return b.Compact("orders") }, passes: true, hasLimit: true,
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -52,8 +55,21 @@ func TestExpectStored(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			if v := finalVerdict(t, b, kafkatest.Query{}); v.State.Passed() != c.passes || !strings.Contains(v.String(), c.want) {
-				t.Errorf("got %s\nwant passes %v, and %q", v, c.passes, c.want)
+			v, got, limits := finalVerdict(t, b, kafkatest.Query{}), "", []string(nil)
+			for _, topic := range v.Topics {
+				limits = append(limits, topic.Limits...)
+				for _, f := range topic.Findings {
+					if topic.Name == c.named[0].topic && f.Kind == verdict.FalselyAcknowledged {
+						got += f.First
+						savedtext.Check(t, "finding", f.Text)
+					}
+				}
+			}
+			if v.State.Passed() != c.passes || got != c.want || (len(limits) > 0) != c.hasLimit {
+				t.Errorf("got %s\nwant passes %v, a limit %v, and %q", v, c.passes, c.hasLimit, c.want)
+			}
+			if c.hasLimit {
+				savedtext.Check(t, "limit", strings.Join(limits, "\n"))
 			}
 		})
 	}

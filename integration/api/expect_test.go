@@ -7,7 +7,9 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/internal/testkit/savedtext"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
+	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
@@ -38,30 +40,34 @@ func TestAtLeastOnce(t *testing.T) {
 	for _, c := range []struct {
 		name, values string
 		options      options
-		state, text  string
+		state        string
+		kind         verdict.Kind // of a finding; "" for none
 	}{
-		{"no finding", "a b c", nil, "exactly_once", "is exactly once"},
-		{"equal records after a fault", "a a b", options{kafkatest.Fault("delay 1ms after produce")}, "at_least_once", "is at least once"},
-		{"duplicate", "a b c", options{duplicate}, "at_least_once", "offsets 0 and 1 hold"},
-		{"stored, and the client got an error", "a b c", options{kafkatest.Fault("error INVALID_RECORD after produce")}, "at_least_once", "unconfirmed"},
-		{"loss", "a b c", options{loss}, "not_exactly_once", "is not at least once"},
-		{"duplicate and loss", "a b c", options{duplicate, loss}, "not_exactly_once", "missing"},
-		{"duplicate and the expected number", "a b c", options{duplicate, records(3)}, "at_least_once", "is at least once"},
-		{"more than expected", "a b c", options{records(2)}, "at_least_once", "wrong count"},
-		{"none expected", "a", options{records(0)}, "not_exactly_once", "wrong count"},
-		{"fewer than expected", "a b", options{records(3)}, "not_exactly_once", "wrong count"},
-		{"a duplicate hides a loss", "a b", options{duplicate, records(3)}, "not_exactly_once", "3 records were expected, and 2 stored without the duplicates"},
-		{"same identity", "a a b", options{kafkatest.Identity("value"), records(2)}, "at_least_once", `same value "a"`},
-		{"the same identity hides a loss", "a a a b", options{kafkatest.Identity("value"), records(3)}, "not_exactly_once", "2 stored without the duplicates"},
+		{"no finding", "a b c", nil, "exactly_once", ""},
+		{"equal records after a fault", "a a b", options{kafkatest.Fault("delay 1ms after produce")}, "at_least_once", ""},
+		{"duplicate", "a b c", options{duplicate}, "at_least_once", verdict.Duplicated},
+		{"stored, and the client got an error", "a b c", options{kafkatest.Fault("error INVALID_RECORD after produce")}, "at_least_once", verdict.Unconfirmed},
+		{"loss", "a b c", options{loss}, "not_exactly_once", verdict.Missing},
+		{"duplicate and loss", "a b c", options{duplicate, loss}, "not_exactly_once", verdict.Missing},
+		{"duplicate and the expected number", "a b c", options{duplicate, records(3)}, "at_least_once", verdict.Duplicated},
+		{"more than expected", "a b c", options{records(2)}, "at_least_once", verdict.WrongCount},
+		{"none expected", "a", options{records(0)}, "not_exactly_once", verdict.WrongCount},
+		{"fewer than expected", "a b", options{records(3)}, "not_exactly_once", verdict.WrongCount},
+		{"a duplicate hides a loss", "a b", options{duplicate, records(3)}, "not_exactly_once", verdict.WrongCount},
+		{"same identity", "a a b", options{kafkatest.Identity("value"), records(2)}, "at_least_once", verdict.Duplicated},
+		{"the same identity hides a loss", "a a a b", options{kafkatest.Identity("value"), records(3)}, "not_exactly_once", verdict.WrongCount},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			b := kafkatest.RunT(t, append(c.options, kafkatest.Topic("orders", 1), kafkatest.Expect("at-least-once"))...)
+			b := kafkatest.RunT(t, append(c.options, kafkatest.Seed(42), kafkatest.Topic("orders", 1), kafkatest.Expect("at-least-once"))...)
 			cl := newClient(t, b, kgo.DisableIdempotentWrite())
 			send(t, cl, "orders", strings.Fields(c.values)...)
 			cl.Close()
 			v := finalVerdict(t, b, kafkatest.Query{})
-			if string(v.State) != c.state || !strings.Contains(v.String(), c.text) {
-				t.Errorf("got %s, want %s with %q:\n%s", v.State, c.state, c.text, v)
+			if string(v.State) != c.state || (len(findingsOf(v, c.kind)) > 0) != (c.kind != "") {
+				t.Errorf("got %s, want %s with %q:\n%s", v.State, c.state, c.kind, v)
+			}
+			if c.kind != "" { // equal records are a finding only if the response was slow
+				savedtext.Check(t, "", v.String())
 			}
 			if c.state == "not_exactly_once" {
 				return
@@ -87,16 +93,16 @@ func TestAtLeastOnceWaitsForTheRest(t *testing.T) {
 func TestIgnore(t *testing.T) {
 	tier.Need(t, tier.EndToEnd)
 	t.Parallel()
-	b := kafkatest.RunT(t, kafkatest.Topic("orders", 1), kafkatest.Topic("app-changelog", 1), kafkatest.Identity("key"), kafkatest.Ignore("*-changelog"))
+	b := kafkatest.RunT(t, kafkatest.Seed(42), kafkatest.Topic("orders", 1), kafkatest.Topic("app-changelog", 1), kafkatest.Identity("key"), kafkatest.Ignore("*-changelog"))
 	cl := newClient(t, b)
 	send(t, cl, "app-changelog", "1", "2")
 	var f fakeT
 	b.Check(&f)
-	f.wantError(t, "nothing was judged")
+	f.wantSavedErrors(t)
 
 	send(t, cl, "orders", "a")
 	v := finalVerdict(t, b, kafkatest.Query{})
-	if v.State != kafkatest.ExactlyOnce || len(v.Topics) != 1 || !slices.Equal(v.Ignored, []string{"app-changelog"}) || !strings.Contains(v.String(), "not judged: app-changelog") {
+	if v.State != kafkatest.ExactlyOnce || len(v.Topics) != 1 || !slices.Equal(v.Ignored, []string{"app-changelog"}) || !strings.Contains(v.String(), "app-changelog") {
 		t.Errorf("got %s", v)
 	}
 	if v := finalVerdict(t, b, kafkatest.Query{Topics: []string{"app-changelog"}}); v.State != kafkatest.NotExactlyOnce {
@@ -110,11 +116,16 @@ func TestIdentityOfOneTopic(t *testing.T) {
 	for _, topic := range []string{"audit", "orders", "views"} {
 		send(t, cl, topic, `{"order": {"id": "o-1"}, "at": 1}`, `{"order": {"id": "o-2"}}`, `{"at": 2, "order": {"id": "o-1"}}`)
 	}
-	text := finalVerdict(t, b, kafkatest.Query{}).String()
-	for _, want := range []string{`offsets 0, 1 and 2 hold records with the same key "k"`, `offsets 0 and 2 hold records with the same field order.id "o-1"`, "views is exactly once"} {
-		if !strings.Contains(text, want) {
-			t.Errorf("want %q in:\n%s", want, text)
+	v := finalVerdict(t, b, kafkatest.Query{})
+	var got []string
+	for _, topic := range v.Topics {
+		got = append(got, topic.Name, string(topic.State))
+		for _, f := range topic.Findings {
+			savedtext.Check(t, topic.Name, f.Text)
 		}
+	}
+	if want := "audit not_exactly_once orders not_exactly_once views exactly_once"; strings.Join(got, " ") != want {
+		t.Errorf("got %s, want %s:\n%s", got, want, v)
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"flag"
 	"fmt"
 	"net"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -13,6 +14,7 @@ import (
 
 	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/server"
+	"github.com/fencepostmq/fencepost/internal/testkit/savedtext"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 	"github.com/fencepostmq/fencepost/internal/wire"
 	"github.com/fencepostmq/fencepost/kafkatest"
@@ -121,15 +123,35 @@ func (f *fakeT) wantError(t *testing.T, text string) {
 	}
 }
 
+// wantSavedErrors fails the test unless there are errors, and they equal its saved text.
+func (f *fakeT) wantSavedErrors(t *testing.T) {
+	t.Helper()
+	if !f.Failed() {
+		t.Error("got no error")
+	}
+	savedtext.Check(t, "errors", strings.Join(f.errors, "\n"))
+}
+
+// logWithout returns the log without the lines of some events, whose connection numbers vary.
+func (f *fakeT) logWithout(events []kafkatest.Event) string {
+	lines := strings.Split(strings.Join(f.logs, "\n"), "\n")
+	for _, e := range events {
+		lines = slices.DeleteFunc(lines, func(line string) bool { return strings.Contains(line, e.String()) })
+	}
+	return strings.Join(lines, "\n")
+}
+
 func TestRunTReports(t *testing.T) {
 	t.Run("a rule that never fired", func(t *testing.T) {
 		var f fakeT
 		b := kafkatest.RunT(&f, kafkatest.Topic("orders", 1), kafkatest.Seed(42), kafkatest.Fault("error NOT_LEADER_OR_FOLLOWER before produce topic=order"))
 		produce(t, newClient(t, b), 0, 2)
+		events := b.Events()
 		f.end()
-		f.wantError(t, "fault \"error NOT_LEADER_OR_FOLLOWER before produce topic=order\" never fired\n  saw 2 produce requests, 0 to \"order\": 2 to \"orders\"")
+		f.wantSavedErrors(t)
+		savedtext.Check(t, "log", f.logWithout(events))
 		log := strings.Join(f.logs, "\n")
-		for _, want := range []string{"seed 42", "fired: 0", "accepted at offset 1"} {
+		for _, want := range []string{"42", "topic=order", events[len(events)-1].String()} {
 			if !strings.Contains(log, want) {
 				t.Errorf("the log does not contain %q: %q", want, log)
 			}
@@ -173,7 +195,8 @@ func TestCheckExactlyOnceReports(t *testing.T) {
 		produce(t, newClient(t, b, kgo.DisableIdempotentWrite()), 41, 43)
 		b.CheckExactlyOnce(&f, "orders")
 		f.end()
-		f.wantError(t, "orders is not exactly once (seed 42)\n  duplicated  offsets 0 and 1 hold key \"o-41\": sent again without idempotence after its response was lost")
+		f.wantError(t, "o-41")
+		f.wantSavedErrors(t)
 	})
 	t.Run("an empty topic", func(t *testing.T) {
 		tier.Need(t, tier.EndToEnd)
@@ -181,7 +204,8 @@ func TestCheckExactlyOnceReports(t *testing.T) {
 		b := kafkatest.RunT(&f, kafkatest.Topic("orders", 1), kafkatest.Seed(7))
 		b.CheckExactlyOnce(&f, "orders")
 		f.end()
-		f.wantError(t, "nothing was produced to orders (seed 7)")
+		f.wantError(t, "orders")
+		f.wantSavedErrors(t)
 	})
 }
 

@@ -3,11 +3,14 @@ package api
 import (
 	"context"
 	"net/http"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/internal/testkit/savedtext"
+	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -41,10 +44,11 @@ func wantShareLine(t *testing.T, b *kafkatest.Broker) {
 		}
 	}
 	v, err := b.Verdict(ctx, kafkatest.Query{Final: true})
-	const want = `share group "g" consumed 3 records of orders: 1 read again, 1 rejected, lag 1`
-	if err != nil || !v.State.Passed() || !strings.HasSuffix(v.String(), want+"\n") {
-		t.Errorf("got error %v and the verdict\n%s\nwant the last line %s", err, v, want)
+	want := verdict.Group{Name: "g", Topic: "orders", Share: true, Consumed: 3, ReadAgain: 1, Rejected: 1, Lag: 1}
+	if err != nil || !v.State.Passed() || !slices.Equal(v.Groups, []verdict.Group{want}) {
+		t.Fatalf("got error %v and the verdict\n%s\nwant %s", err, v, want)
 	}
+	savedtext.Check(t, "", v.Groups[0].String())
 }
 
 func TestGroupConfig(t *testing.T) {

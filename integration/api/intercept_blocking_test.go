@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
+	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/fencepostmq/fencepost/internal/wire"
 	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -53,7 +54,7 @@ func TestInterceptBlocks(t *testing.T) {
 			})
 			produce(t, b.client(acks1...), 0, 1)
 			<-time.After(time.Minute)
-			wantVerdict(t, broker, "duplicated", `caused by "Intercept"`)
+			wantVerdict(t, broker, verdict.Duplicated, "Intercept")
 		})
 	})
 }

@@ -16,6 +16,8 @@ import (
 
 	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
+	"github.com/fencepostmq/fencepost/internal/testkit/savedtext"
+	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/fencepostmq/fencepost/internal/wire"
 	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -184,7 +186,7 @@ func TestIntercept(t *testing.T) {
 			return resp, errors.New("lost")
 		})
 		produce(t, b.client(acks1...), 0, 1)
-		wantVerdict(t, b.Broker, "duplicated", `caused by "Intercept"`)
+		wantVerdict(t, b.Broker, verdict.Duplicated, "Intercept")
 		noError(t, b.Close())
 	})
 }
@@ -276,7 +278,7 @@ func TestInterceptFaults(t *testing.T) {
 			return nil, fmt.Errorf("wrapped: %w", err)
 		})
 		produce(t, b.client(acks1...), 0, 1)
-		wantVerdict(t, b.Broker, "duplicated", `caused by "disconnect after produce`)
+		wantVerdict(t, b.Broker, verdict.Duplicated, "disconnect after produce")
 	})
 	inEachMode(t, "a disconnect that is not passed on", func(t *testing.T, b intercepted) {
 		noError(t, b.Fault("disconnect after produce"))
@@ -337,7 +339,10 @@ func TestInterceptVerdict(t *testing.T) {
 	inEachMode(t, "an invented success", func(t *testing.T, b intercepted) {
 		b.onProduce(func(*kafkatest.Call) (kmsg.Response, error) { return produceResult(0), nil })
 		produce(t, b.client(), 0, 1)
-		wantVerdict(t, b.Broker, "falsely acknowledged", "never stored", `caused by "Intercept"`, "the test has injected a success")
+		wantVerdict(t, b.Broker, verdict.FalselyAcknowledged, "Intercept")
+		for _, f := range findingsOf(finalVerdict(t, b.Broker, kafkatest.Query{}), verdict.FalselyAcknowledged) {
+			savedtext.Check(t, "", f.Text+"\n"+f.Advice)
+		}
 	})
 	inEachMode(t, "a success in place of the broker's error", func(t *testing.T, b intercepted) {
 		b.onProduce(func(call *kafkatest.Call) (kmsg.Response, error) {
@@ -348,7 +353,7 @@ func TestInterceptVerdict(t *testing.T) {
 		req := rawProduce(-1, fixture.Values("a"))
 		req.Topics[0].Partitions[0].Records = fixture.NewBatch(fixture.Values("a"), fixture.WithTimestamp(1<<50)) // too far ahead
 		b.connect().ask(req)
-		wantVerdict(t, b.Broker, "falsely acknowledged", "never stored")
+		savedtext.Check(t, "", wantVerdict(t, b.Broker, verdict.FalselyAcknowledged))
 	})
 	inEachMode(t, "an error in place of the broker's success", func(t *testing.T, b intercepted) {
 		b.onProduce(func(call *kafkatest.Call) (kmsg.Response, error) {
@@ -359,7 +364,7 @@ func TestInterceptVerdict(t *testing.T) {
 		if err := b.client().ProduceSync(t.Context(), kgo.StringRecord("a")).FirstErr(); !errors.Is(err, kerr.InvalidRecord) {
 			t.Errorf("the producer got %v, want INVALID_RECORD", err)
 		}
-		wantVerdict(t, b.Broker, "unconfirmed", `caused by "Intercept"`)
+		wantVerdict(t, b.Broker, verdict.Unconfirmed, "Intercept")
 	})
 }
 

@@ -3,10 +3,13 @@ package api
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"testing/synctest"
 
 	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/internal/testkit/savedtext"
+	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -14,7 +17,7 @@ import (
 	"go.uber.org/zap/zaptest/observer"
 )
 
-const paymentsNote = "a client asked for the topic payments, which does not exist: create it with --topic payments, or in a running broker with fencepost topics create payments"
+var paymentsNote = verdict.MissingTopicNote("payments")
 
 func TestMissingTopic(t *testing.T) {
 	produce := func(t *testing.T, _ *kafkatest.Broker, cl *kgo.Client) {
@@ -73,8 +76,10 @@ func TestFailedTestNamesMissingTopic(t *testing.T) {
 		failed.T = t
 		askFor(t, dialingClient(t, kafkatest.RunT(&failed, kafkatest.InMemory())), "payments")
 	})
-	const want = `a client asked for the topic payments, which does not exist: create it with kafkatest.Topic("payments", 1)`
-	if !slices.Contains(failed.log, want) {
+	const want = `kafkatest.Topic("payments", 1)`
+	savedtext.Check(t, "for the command", paymentsNote)
+	savedtext.Check(t, "in Go", verdict.SentenceInGo(paymentsNote))
+	if !slices.ContainsFunc(failed.log, func(entry string) bool { return strings.Contains(entry, want) }) {
 		t.Errorf("got the log %q, want %q in it", failed.log, want)
 	}
 }

@@ -4,24 +4,25 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/fencepostmq/fencepost/internal/testkit/savedtext"
 	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// rejectedLog fails a test, and returns the lines of its log about rejected requests.
-func rejectedLog(f *fakeT) []string {
+// rejectedLog fails a test, and returns its log without the events.
+func rejectedLog(f *fakeT, b *kafkatest.Broker) string {
+	events := b.Events()
 	f.Errorf("the test has failed")
 	f.end()
-	_, section, _ := strings.Cut(strings.Join(f.logs, "\n"), "the broker has rejected these requests, the latest first:\n")
-	return strings.Split(section, "\n")
+	return f.logWithout(events)
 }
 
 func TestFailedTestLogsRejectedRequests(t *testing.T) {
 	t.Run("one line for each API and error", func(t *testing.T) {
 		var f fakeT
-		b := kafkatest.RunT(&f, kafkatest.Topic("orders", 1, "max.message.bytes=100"), kafkatest.Fault("error INVALID_REQUEST before list_groups"))
+		b := kafkatest.RunT(&f, kafkatest.Seed(42), kafkatest.Topic("orders", 1, "max.message.bytes=100"), kafkatest.Fault("error INVALID_REQUEST before list_groups"))
 		client := newClient(t, b, kgo.ProducerBatchCompression(kgo.NoCompression()))
 		admin := kadm.NewClient(client)
 		for partition := range int32(3) {
@@ -32,24 +33,18 @@ func TestFailedTestLogsRejectedRequests(t *testing.T) {
 		admin.ListGroups(t.Context())
 		client.ProduceSync(t.Context(), kgo.SliceRecord(make([]byte, 200)))
 		admin.CreateTopic(t.Context(), 1, 1, nil, "orders")
-		want := []string{
-			`  CreateTopics: TOPIC_ALREADY_EXISTS for topic "orders", client "kgo": Topic 'orders' already exists.`,
-			`  Produce: MESSAGE_TOO_LARGE for topic "orders", partition 0, client "kgo"`,
-			`  OffsetCommit: UNKNOWN_TOPIC_OR_PARTITION 2 times, last for group "billing", topic "orders", partition 2, client "kgo"`,
-		}
-		got := rejectedLog(&f)
-		if len(got) != len(want) {
-			t.Fatalf("got %q, want %q", got, want)
-		}
-		for i := range want {
-			if !strings.HasPrefix(got[i], want[i]) {
-				t.Errorf("got %q, want %q", got[i], want[i])
+		got := rejectedLog(&f, b)
+		for name, want := range map[string]int{"TOPIC_ALREADY_EXISTS": 1, "MESSAGE_TOO_LARGE": 1, "UNKNOWN_TOPIC_OR_PARTITION": 1, "ListGroups": 0} {
+			if n := strings.Count(got, name); n != want {
+				t.Errorf("got %s %d times, want %d:\n%s", name, n, want, got)
 			}
 		}
+		savedtext.Check(t, "", got)
 	})
 	t.Run("at most ten lines", func(t *testing.T) {
 		var f fakeT
-		client := newClient(t, kafkatest.RunT(&f))
+		b := kafkatest.RunT(&f, kafkatest.Seed(42))
+		client := newClient(t, b)
 		broker := client.SeedBrokers()[0]
 		for _, req := range []kmsg.Request{
 			kmsg.NewPtrHeartbeatRequest(), kmsg.NewPtrJoinGroupRequest(), kmsg.NewPtrSyncGroupRequest(), kmsg.NewPtrLeaveGroupRequest(),
@@ -61,8 +56,10 @@ func TestFailedTestLogsRejectedRequests(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		if got := rejectedLog(&f); len(got) != 11 || got[10] != "  and 2 earlier kinds" {
-			t.Errorf("got %q", got)
+		got := rejectedLog(&f, b)
+		if !strings.Contains(got, "SyncGroup") || strings.Contains(got, "JoinGroup") {
+			t.Errorf("want only the last ten requests:\n%s", got)
 		}
+		savedtext.Check(t, "", got)
 	})
 }

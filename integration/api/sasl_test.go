@@ -12,6 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/testkit/savedtext"
 	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -84,9 +85,10 @@ func TestSASLLifetime(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if want := `caused by "expired session of user app"`; v.State != kafkatest.NotExactlyOnce || !strings.Contains(v.String(), want) {
-				t.Errorf("got\n%s\nwant %s", v, want)
+			if v.State != kafkatest.NotExactlyOnce || !strings.Contains(v.Topics[0].Findings[0].Rule, "app") {
+				t.Fatalf("got\n%s\nwant the session of the user app as the cause", v)
 			}
+			savedtext.Check(t, "cause", v.Topics[0].Findings[0].Rule)
 		})
 	})
 }

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/internal/testkit/savedtext"
 	"github.com/fencepostmq/fencepost/internal/web"
 	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -68,7 +69,7 @@ func actInSuite(t *testing.T, b *kafkatest.Broker, action string) error {
 
 func TestSuiteVerdict(t *testing.T) {
 	const test, class, suite = "/scenario?scope=test ", "/scenario?scope=class ", "/scenario?scope=suite "
-	const quiet, unused, wayOut, unfired = "wrote no record", "no client has sent a request", "records: 0", "never fired"
+	const quiet, unused, wayOut, unfired, stored = "quiet", "unused", "records: 0", "unfired", "stored"
 	for name, c := range map[string]struct {
 		steps []string
 		ok    bool
@@ -81,9 +82,9 @@ func TestSuiteVerdict(t *testing.T) {
 		"own rule":                   {[]string{test + "faults: [" + suiteRule + "]", "ping"}, false, unfired},
 		"own rule has fired":         {[]string{test + "faults: [delay 1ms after api_versions]", "ping"}, false, wayOut},
 		"added rule":                 {[]string{test, "/faults " + suiteRule, "ping"}, false, unfired},
-		"added rule fires":           {[]string{test, "/faults delay 1ms after produce attempt=1", "produce"}, true, "exactly once"},
+		"added rule fires":           {[]string{test, "/faults delay 1ms after produce attempt=1", "produce"}, true, stored},
 		"own observer":               {[]string{test + "faults: [observe before produce]", "ping"}, true, quiet},
-		"observer of a class misses": {[]string{class + "faults: [observe before produce topic=x]", "produce"}, true, "exactly once"},
+		"observer of a class misses": {[]string{class + "faults: [observe before produce topic=x]", "produce"}, true, stored},
 		"own count":                  {[]string{test + "topics: [{name: orders, records: 1}]", "ping"}, false, "orders"},
 		"strict":                     {[]string{test + "strict: true", "ping"}, false, wayOut},
 		"producer id":                {[]string{test, "producer-id"}, false, wayOut},
@@ -103,7 +104,18 @@ func TestSuiteVerdict(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			body := playSuite(t, []kafkatest.Option{kafkatest.Fault(suiteRule)}, c.steps, "/verdict?final=true&test=true")
 			var v web.Verdict
-			if err := json.Unmarshal(body, &v); err != nil || v.OK != c.ok || !strings.Contains(string(body), c.want) {
+			err := json.Unmarshal(body, &v)
+			hasReason := strings.Contains(v.Text, c.want)
+			switch c.want {
+			case quiet, unused:
+				hasReason = len(v.Warnings) == 1
+				savedtext.Check(t, "warning", strings.Join(v.Warnings, "\n"))
+			case unfired:
+				hasReason = len(v.Unfired) > 0
+			case stored:
+				hasReason = v.State == kafkatest.ExactlyOnce && v.Stored()
+			}
+			if err != nil || v.OK != c.ok || !hasReason {
 				t.Errorf("got %s (%v), want ok %v and %q", body, err, c.ok, c.want)
 			}
 		})
@@ -118,8 +130,8 @@ func TestVerdictOfSharedRules(t *testing.T) {
 		steps []string
 		want  string
 	}{
-		"global setup":       {dropAcks, []string{"twice"}, "2 batches: 2 retries"},
-		"only acks=0":        {dropAcks, []string{"acks-0"}, "UNDECIDED: no batch had an acknowledgement to drop"},
+		"global setup":       {dropAcks, []string{"twice"}, `"suite":{"hits":2,"retries":2,`},
+		"only acks=0":        {dropAcks, []string{"acks-0"}, "acks=all"},
 		"each test":          {dropAcks, []string{test, "produce", test, "twice"}, `"suite":{"hits":2,"retries":2,"untested":0}`},
 		"a reset":            {dropAcks, []string{"/scenario", "twice"}, `"hits":2`},
 		"a rule of --fault":  {kafkatest.Fault("nack after produce times=all"), []string{test, "twice"}, `"result":"passed"`},
@@ -131,7 +143,8 @@ func TestVerdictOfSharedRules(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			var got bytes.Buffer
 			err := json.Compact(&got, playSuite(t, []kafkatest.Option{c.flag}, c.steps, "/verdict?final=true&test=true"))
-			if err != nil || !strings.Contains(got.String(), c.want) {
+			isUndecided := strings.Contains(got.String(), `"result":"undecided"`)
+			if err != nil || !strings.Contains(got.String(), c.want) || c.steps[0] == "acks-0" && !isUndecided {
 				t.Errorf("got %s (%v), want %s", &got, err, c.want)
 			}
 		})
@@ -157,9 +170,9 @@ func TestSuiteWarnings(t *testing.T) {
 		want  string
 	}{
 		"rule fires in one test":   {rule, []string{test, test, "produce", test}, none},
-		"rule fires in none":       {rule, []string{test, "ping"}, "never fired"},
-		"tests have other rules":   {rule, []string{test + "faults: [delay 2ms after produce]", "produce"}, "never fired"},
-		"scenario without a scope": {rule, []string{"/scenario", "produce"}, "never fired"},
+		"rule fires in none":       {rule, []string{test, "ping"}, "delay 1ms after produce"},
+		"tests have other rules":   {rule, []string{test + "faults: [delay 2ms after produce]", "produce"}, "delay 1ms after produce"},
+		"scenario without a scope": {rule, []string{"/scenario", "produce"}, "delay 1ms after produce"},
 		"observer counts nothing":  {kafkatest.Fault("observe before produce"), []string{test, "ping"}, none},
 		"topic is deleted":         {topic, []string{test}, "--topic orders"},
 		"topic is changed":         {topic, []string{test + "topics: [orders]"}, "--topic orders"},

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"encoding/json"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -10,7 +11,9 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
+	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
@@ -73,7 +76,13 @@ func TestSweepCommand(t *testing.T) {
 		fencepost.SweepCommand(&failing, first, kafkatest.SweepOnly(cell))
 		second.Baseline = first.Report
 		fencepost.SweepCommand(t, second, kafkatest.SweepOnly(cell))
-		for _, want := range []string{"broke in 2 of 2 runs", "duplicated", `"o-11"`, `kafkatest.SweepOnly("` + cell + `")`} {
+		var r result.Result
+		saved, err := os.ReadFile(first.Report)
+		noError(t, err, json.Unmarshal(saved, &r))
+		if c := r.Cells[0]; c.Outcome != "duplicated" || c.Runs != 2 || c.BrokenRuns != 2 {
+			t.Errorf("got %s in %d of %d runs, want duplicated in both", c.Outcome, c.BrokenRuns, c.Runs)
+		}
+		for _, want := range []string{"o-11", `kafkatest.SweepOnly("` + cell + `")`} {
 			if got := strings.Join(failing.errors, "\n"); !strings.Contains(got, want) {
 				t.Errorf("the report lacks %s:\n%s", want, got)
 			}
@@ -120,7 +129,9 @@ func TestCheckLogsDoubts(t *testing.T) {
 	produce(t, newClient(t, b), 0, 1)
 	produce(t, newClient(t, b), 0, 1)
 	var doubtful fakeT
-	if b.CheckExactlyOnce(&doubtful); doubtful.Failed() || !strings.Contains(strings.Join(doubtful.logs, ""), "doubt  1 record equals") {
+	b.CheckExactlyOnce(&doubtful)
+	doubts := finalVerdict(t, b, kafkatest.Query{}).Topics[0].Doubts
+	if doubtful.Failed() || len(doubts) != 1 || doubts[0].Kind != verdict.DoubtEqual || !strings.Contains(strings.Join(doubtful.logs, ""), "o-0") {
 		t.Errorf("got errors %q and logs %q, want only the doubt", doubtful.errors, doubtful.logs)
 	}
 }

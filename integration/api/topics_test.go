@@ -3,10 +3,13 @@ package api
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/testkit/savedtext"
+	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -32,16 +35,32 @@ func noError(t *testing.T, errs ...error) {
 	}
 }
 
-// wantVerdict checks that the final verdict contains some texts.
-func wantVerdict(t *testing.T, b *kafkatest.Broker, texts ...string) {
+// wantVerdict checks that the final verdict fails, and that its findings of a kind name some records, rules or settings.
+// It returns the sentences of those findings.
+func wantVerdict(t *testing.T, b *kafkatest.Broker, kind verdict.Kind, names ...string) (sentences string) {
 	t.Helper()
-	v, err := b.Verdict(t.Context(), kafkatest.Query{Final: true})
-	noError(t, err)
-	for _, text := range texts {
-		if !strings.Contains(strings.Join(strings.Fields(v.String()), " "), text) {
-			t.Errorf("the verdict does not contain %q:\n%s", text, v)
+	v, named := finalVerdict(t, b, kafkatest.Query{}), ""
+	for _, f := range findingsOf(v, kind) {
+		sentences += f.Text + "\n"
+		named += fmt.Sprintln(f.First, f.Last, f.Rule, f.Advice)
+	}
+	isAbsent := func(name string) bool { return !strings.Contains(named, name) }
+	if v.State != kafkatest.NotExactlyOnce || named == "" || slices.ContainsFunc(names, isAbsent) {
+		t.Errorf("want findings of the kind %s with %q:\n%s", kind, names, v)
+	}
+	return sentences
+}
+
+// findingsOf returns the findings of a kind in all topics.
+func findingsOf(v kafkatest.Verdict, kind verdict.Kind) (all []verdict.Finding) {
+	for _, topic := range v.Topics {
+		for _, f := range topic.Findings {
+			if f.Kind == kind {
+				all = append(all, f)
+			}
 		}
 	}
+	return all
 }
 
 // runUnchecked starts brokers whose verdict the test checks itself.
@@ -63,14 +82,14 @@ func TestCrashLose(t *testing.T) {
 		b := start(t)
 		produce(t, newClient(t, b, acks1...), 0, 3)
 		wantKeys(t, b, "0:o-0 1:o-2")
-		wantVerdict(t, b, "is not exactly once", "o-1", rule, "acks=all")
+		wantVerdict(t, b, verdict.FalselyAcknowledged, "o-1", rule, "acks=all")
 	})
 	t.Run("acks=1, through a function of Intercept", func(t *testing.T) {
 		b := start(t)
 		b.Intercept(passOn)
 		produce(t, newClient(t, b, acks1...), 0, 3)
 		wantKeys(t, b, "0:o-0 1:o-2")
-		wantVerdict(t, b, "the leader crashed before a follower had the batch", rule)
+		savedtext.Check(t, "", wantVerdict(t, b, verdict.FalselyAcknowledged, rule))
 	})
 	t.Run("acks=all", func(t *testing.T) {
 		b := start(t)
@@ -82,7 +101,7 @@ func TestCrashLose(t *testing.T) {
 		b := runUnchecked(t, kafkatest.Topic("orders", 1), kafkatest.Fault("crash lose 10ms after produce nth=2"))
 		produce(t, newClient(t, b, acks1...), 0, 3)
 		wantKeys(t, b, "0:o-0 1:o-2")
-		wantVerdict(t, b, "the leader crashed before a follower had the batch")
+		savedtext.Check(t, "", wantVerdict(t, b, verdict.FalselyAcknowledged))
 	})
 	t.Run("without a follower", func(t *testing.T) {
 		b := runUnchecked(t, kafkatest.Brokers(2), kafkatest.Topic("orders", 1), kafkatest.Fault("crash lose 10ms after produce"))
@@ -135,7 +154,7 @@ func TestUncleanElection(t *testing.T) {
 		b, cl := loseLeader(t, "unclean.leader.election.enable=true")
 		produce(t, cl, 4, 7)
 		wantKeys(t, b, "0:o-0 1:o-1 2:o-4 3:o-5 4:o-6")
-		wantVerdict(t, b, "is not exactly once", "o-2", "o-3", "unclean")
+		savedtext.Check(t, "", wantVerdict(t, b, verdict.FalselyAcknowledged, "o-2", "o-3", "unclean"))
 	})
 }
 
@@ -156,7 +175,7 @@ func TestCompact(t *testing.T) {
 		produce(t, newClient(t, b), 1, 2)
 		noError(t, b.Compact("orders"))
 		wantKeys(t, b, "0:o-0 2:o-1")
-		wantVerdict(t, b, "is not exactly once", "o-1")
+		wantVerdict(t, b, verdict.Duplicated, "o-1")
 	})
 	t.Run("invalid", func(t *testing.T) {
 		b := kafkatest.RunT(t, kafkatest.Topic("orders", 1, "retention.ms=-1"), kafkatest.Topic("prices", 1, "cleanup.policy=compact"))
@@ -192,7 +211,7 @@ func TestExpireProducers(t *testing.T) {
 	cl.Produce(t.Context(), kgo.KeyStringRecord("o-1", "order"), nil)
 	noError(t, b.WaitFired(t.Context(), "held", 1), b.ExpireProducers("orders"), b.Release("held"), cl.Flush(t.Context()))
 	wantKeys(t, b, "0:o-0 1:o-1 2:o-1")
-	wantVerdict(t, b, "is not exactly once", "o-1", "forgotten the producer")
+	savedtext.Check(t, "", wantVerdict(t, b, verdict.Duplicated, "o-1"))
 }
 
 // TestTransactionNeedsCoordinator crashes the coordinator, and nobody notices.
@@ -208,14 +227,15 @@ func TestTransactionNeedsCoordinator(t *testing.T) {
 
 // TestUncleanElectionOfTransactions loses the marker of one transaction, and all of a second one.
 func TestUncleanElectionOfTransactions(t *testing.T) {
-	b := runUnchecked(t, kafkatest.Brokers(2), kafkatest.Topic("orders", 1, "unclean.leader.election.enable=true"))
+	b := runUnchecked(t, kafkatest.Seed(42), kafkatest.Brokers(2), kafkatest.Topic("orders", 1, "unclean.leader.election.enable=true"))
 	cl := newClient(t, b, kgo.TransactionalID("a"))
 	noError(t, cl.BeginTransaction())
 	produce(t, cl, 0, 1)
 	noError(t, b.StopBroker(2), cl.EndTransaction(t.Context(), kgo.TryCommit), cl.BeginTransaction())
 	produce(t, cl, 1, 2)
 	noError(t, cl.EndTransaction(t.Context(), kgo.TryCommit), b.StopBroker(1), b.StartBroker(2))
-	wantVerdict(t, b, "is not exactly once", "lost the commit marker for offset 0", `"o-1"`, "unclean election")
+	wantVerdict(t, b, verdict.FalselyAcknowledged, "o-1")
+	savedtext.Check(t, "", finalVerdict(t, b, kafkatest.Query{}).String())
 }
 
 // TestUncleanElectionBeforeRetry loses a batch without a response. Its retry gets the same offset.

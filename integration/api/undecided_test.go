@@ -3,12 +3,14 @@ package api
 import (
 	"encoding/json"
 	"net/http"
+	"regexp"
 	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/internal/testkit/savedtext"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/fencepostmq/fencepost/internal/web"
 	"github.com/fencepostmq/fencepost/kafkatest"
@@ -32,22 +34,30 @@ func writeEqual(t *testing.T, options ...kafkatest.Option) *kafkatest.Broker {
 func TestCheckUndecided(t *testing.T) {
 	for name, tt := range map[string]struct {
 		options []kafkatest.Option
-		want    []string // in the errors; nil for none
+		want    []string     // in the errors; nil for none
+		kind    verdict.Kind // of a finding; "" for any
 	}{
-		"no option": {nil, []string{"orders is UNDECIDED", `kafkatest.ExpectRecords("orders", N)`, `kafkatest.Identity("orders:key")`, `kafkatest.Expect("at-least-once")`}},
-		"two":       {[]kafkatest.Option{kafkatest.ExpectRecords("orders", 2)}, nil},
-		"one":       {[]kafkatest.Option{kafkatest.ExpectRecords("orders", 1)}, []string{"orders is not exactly once"}},
-		"identity":  {[]kafkatest.Option{kafkatest.Identity("orders:key")}, []string{"orders is not exactly once"}},
-		"promise":   {[]kafkatest.Option{kafkatest.Expect("at-least-once")}, nil},
-		"strict":    {[]kafkatest.Option{kafkatest.Strict()}, []string{"orders fails the strict check"}},
+		"no option": {nil, []string{"UNDECIDED", `kafkatest.ExpectRecords("orders", N)`, `kafkatest.Identity("orders:key")`, `kafkatest.Expect("at-least-once")`}, ""},
+		"two":       {[]kafkatest.Option{kafkatest.ExpectRecords("orders", 2)}, nil, ""},
+		"one":       {[]kafkatest.Option{kafkatest.ExpectRecords("orders", 1)}, []string{"orders"}, verdict.WrongCount},
+		"identity":  {[]kafkatest.Option{kafkatest.Identity("orders:key")}, []string{"orders"}, verdict.Duplicated},
+		"promise":   {[]kafkatest.Option{kafkatest.Expect("at-least-once")}, nil, ""},
+		"strict":    {[]kafkatest.Option{kafkatest.Strict()}, []string{"orders"}, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			var checked fakeT
-			writeEqual(t, tt.options...).Check(&checked)
+			b := writeEqual(t, tt.options...)
+			b.Check(&checked)
 			got := strings.Join(checked.errors, "\n")
 			if checked.Failed() != (tt.want != nil) {
 				t.Errorf("got the errors %q, want %q", got, tt.want)
+			}
+			if tt.kind != "" {
+				checked.wantError(t, strings.TrimSpace(wantVerdict(t, b, tt.kind)))
+			}
+			if strings.Contains(got, "UNDECIDED") != (tt.options == nil) {
+				t.Errorf("want UNDECIDED only without an option:\n%s", got)
 			}
 			for _, want := range tt.want {
 				if !strings.Contains(got, want) {
@@ -64,7 +74,7 @@ func TestCheckWhileClientWaits(t *testing.T) {
 	for want, hasGivenUp := range map[string]bool{"UNDECIDED": false, "unconfirmed": true} {
 		t.Run(want, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				b := kafkatest.RunT(t, kafkatest.InMemory(), kafkatest.Topic("orders", 1), kafkatest.Fault(rule))
+				b := kafkatest.RunT(t, kafkatest.InMemory(), kafkatest.Seed(42), kafkatest.Topic("orders", 1), kafkatest.Fault(rule))
 				client := newClient(t, b, kgo.Dialer(b.Dial), kgo.ProduceRequestTimeout(time.Minute))
 				client.Produce(t.Context(), kgo.StringRecord("order"), nil)
 				if err := b.WaitFired(t.Context(), rule, 1); err != nil {
@@ -76,7 +86,8 @@ func TestCheckWhileClientWaits(t *testing.T) {
 				var checked fakeT
 				b.CheckExactlyOnce(&checked)
 				got := strings.Join(checked.errors, "\n")
-				if !strings.Contains(got, want) || strings.Contains(got, "exactly once") != hasGivenUp {
+				checked.wantSavedErrors(t)
+				if strings.Contains(got, "UNDECIDED") == hasGivenUp {
 					t.Errorf("want %s, got:\n%s", want, got)
 				}
 			})
@@ -100,8 +111,11 @@ func TestUndecidedOverHTTP(t *testing.T) {
 		if err != nil || v.Result != verdict.ResultUndecided || v.OK {
 			t.Fatalf("error %v, result %q, ok %v, want undecided", err, v.Result, v.OK)
 		}
-		if !strings.HasSuffix(v.Text, "\nUNDECIDED\n") || !strings.Contains(v.Text, advice) || strings.Contains(v.Text, "exactly once") {
-			t.Errorf("want UNDECIDED, %s, and no topic that is exactly once:\n%s", advice, v.Text)
+		if !strings.Contains(v.Text, "UNDECIDED") || !strings.Contains(v.Text, advice) {
+			t.Errorf("want UNDECIDED and %s:\n%s", advice, v.Text)
+		}
+		if language == "" {
+			savedtext.Check(t, "", regexp.MustCompile(`.*\baudit\b.*`).FindString(v.Text)) // it must not be called exactly once
 		}
 		if language != "" && strings.Contains(v.Text, "--") {
 			t.Errorf("the text for %s names a flag:\n%s", language, v.Text)
@@ -124,10 +138,10 @@ func TestRunTWithoutCheck(t *testing.T) {
 		rule, expect string
 		client       []kgo.Opt
 		asks         bool
-		want         string // in the errors; "" for none
+		want         verdict.Kind // of the finding that fails the test; "" for none
 	}{
-		"a duplicate":                {rule: lostAck, client: plain, want: "duplicated"},
-		"a false acknowledgement":    {rule: "crash lose after produce", client: append(plain, kgo.RequiredAcks(kgo.LeaderAck())), want: "falsely acknowledged"},
+		"a duplicate":                {rule: lostAck, client: plain, want: verdict.Duplicated},
+		"a false acknowledgement":    {rule: "crash lose after produce", client: append(plain, kgo.RequiredAcks(kgo.LeaderAck())), want: verdict.FalselyAcknowledged},
 		"an idempotent producer":     {rule: lostAck},
 		"at least once":              {rule: lostAck, client: plain, expect: "at-least-once"},
 		"the test asks":              {rule: lostAck, client: plain, asks: true},
@@ -146,8 +160,11 @@ func TestRunTWithoutCheck(t *testing.T) {
 				meanDamage(t, b)
 			}
 			test.end()
-			if got := strings.Join(test.errors, "\n"); test.Failed() != (tt.want != "") || !strings.Contains(got, tt.want) {
+			if got := strings.Join(test.errors, "\n"); test.Failed() != (tt.want != "") {
 				t.Errorf("got the errors %q, want %q", got, tt.want)
+			}
+			if tt.want != "" {
+				test.wantError(t, strings.TrimSpace(wantVerdict(t, b, tt.want, "o-0")))
 			}
 		})
 	}

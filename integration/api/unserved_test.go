@@ -23,7 +23,7 @@ func TestUnservedInReport(t *testing.T) {
 	io.Copy(io.Discard, conn) // until the broker closes it
 	for _, named := range []bool{true, false} {
 		v, err := b.Verdict(t.Context())
-		if err != nil || strings.Contains(v.String(), "note: a client sent UpdateFeatures, which is not served") != named {
+		if err != nil || strings.Contains(strings.Join(v.Notes, "\n"), "UpdateFeatures") != named {
 			t.Errorf("got %v and the report %q; want the API named until a reset", err, v)
 		}
 		b.Reset()

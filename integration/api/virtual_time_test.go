@@ -6,6 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -65,7 +66,7 @@ func TestVerdictWait(t *testing.T) {
 		if took := time.Since(start); took != wait {
 			t.Errorf("CheckExactlyOnce took %s in the bubble, want %s", took, wait)
 		}
-		f.wantError(t, "unconfirmed")
+		wantVerdict(t, b, verdict.Unconfirmed)
 		if len(f.errors) != 1 {
 			t.Errorf("got errors %q, want one", f.errors)
 		}

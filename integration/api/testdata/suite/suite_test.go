@@ -28,10 +28,10 @@ var (
 // TestMain does not call os.Exit, and the run has to fail all the same.
 func TestMain(m *testing.M) {
 	if os.Getenv("SHARED") != "" {
-		shared = start()
+		shared = start(kafkatest.Seed(42))
 		defer shared.Close()
 	}
-	var options []kafkatest.Option
+	options := []kafkatest.Option{kafkatest.Seed(42)}
 	if rule := os.Getenv("RULE"); rule != "" {
 		options = append(options, kafkatest.Fault(rule))
 	}
