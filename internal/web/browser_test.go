@@ -6,6 +6,7 @@ import (
 	"os"
 	"testing"
 
+	"github.com/fencepostmq/fencepost/internal/testkit/savedtext"
 	"github.com/fencepostmq/fencepost/internal/testkit/webdriver"
 )
 
@@ -55,6 +56,20 @@ func (b *browser) await(expression string) {
 	if shown != "" {
 		b.t.Fatalf("still false: %s\nthe page shows\n%s", expression, shown)
 	}
+}
+
+// says waits until a selector has n elements, and compares their texts with a saved copy. It is for the sentences of the verdict.
+// The selector, or an earlier wait, must rule out every earlier state of the page.
+func (b *browser) says(label, selector string, n int) {
+	b.t.Helper()
+	b.await(fmt.Sprintf(`(window.found = [...document.querySelectorAll(%q)].map((e) => e.innerText || e.textContent)).length === %d`, selector, n))
+	savedtext.Check(b.t, label, run[string](b, `return found.map((text) => text.replace(/\s+/g, " ").trim()).join("\n")`))
+}
+
+// looks waits until the verdict has a look, such as good.
+func (b *browser) looks(look string) {
+	b.t.Helper()
+	b.await(fmt.Sprintf(`document.getElementById("verdict").className === %q`, look))
 }
 
 // press presses a key, such as "\uE007" for Enter.

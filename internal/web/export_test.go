@@ -29,6 +29,11 @@ func (b Browser) Await(expression string) {
 	b.b.await(expression)
 }
 
+func (b Browser) Says(label, selector string, n int) {
+	b.b.t.Helper()
+	b.b.says(label, selector, n)
+}
+
 func (b Browser) Run(script string, args ...any) string {
 	b.b.t.Helper()
 	return run[string](b.b, script, args...)

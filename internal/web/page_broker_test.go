@@ -90,6 +90,13 @@ func (p *page) shows(selector string, texts ...string) {
 	p.Await(fmt.Sprintf(`[...document.querySelectorAll(%q)].map((e) => e.innerText.replace(/\s+/g, " ").trim()).join("|") === %q`, selector, strings.Join(texts, "|")))
 }
 
+// reads waits until the line of a group has the number of consumed records and a second number. It compares the line with a saved copy.
+func (p *page) reads(consumed, other int) {
+	p.t.Helper()
+	p.Await(fmt.Sprintf(`/\b%d\b.*\b%d\b/.test(document.querySelector("#groups .reading").innerText)`, consumed, other))
+	p.Says("reading", "#groups .reading", 1)
+}
+
 func (p *page) has(selector string, n int) {
 	p.t.Helper()
 	p.Await(fmt.Sprintf(`document.querySelectorAll(%q).length === %d`, selector, n))
@@ -265,7 +272,7 @@ func testShareGroup(p *page) {
 	p.check(fetches.Err())
 	fetches.EachRecord(func(r *kgo.Record) { r.Ack(kgo.AckReject) })
 	p.check(member.FlushAcks(p.t.Context()))
-	p.shows("#groups .reading", "Consumed 1 record of orders: 1 rejected")
+	p.reads(1, 1)
 }
 
 func testGroupsAndDoubts(p *page) {
@@ -276,14 +283,14 @@ func testGroupsAndDoubts(p *page) {
 	p.check(second.CommitRecords(p.t.Context(), &kgo.Record{Topic: "orders", Partition: 1, Offset: 1, LeaderEpoch: -1}))
 
 	p.shows("#groups > li > p", "billing Stable total lag 7")
-	p.shows("#groups .reading", "Consumed 9 records of orders: 9 read again after a restart or a rebalance")
 	p.shows(`[aria-label="Members of billing"] td div`, "billing-<2>", "orders: 0, 1, 2")
 	p.click(`[data-details="offsets billing"] summary`)
 	p.shows(`[aria-label="Offsets of billing"] tbody tr`, "orders-0 none 3 3", "orders-1 2 3 1", "orders-2 none 3 3")
 
-	p.shows("#verdict.warn #headline", "? orders is exactly once, with 1 doubt")
-	p.Await(`document.querySelector("#open-topics .doubt").innerText.includes('9 records were sent to group "billing" twice')`)
-	p.shows("#open-topics .doubt .hint", "decided by --expect at-least-once if duplicates are harmless, or --input with --effects, to compare what the program has done")
+	p.Says("headline", "#verdict.warn #headline", 1)
+	p.reads(9, 9)
+	p.Await(`document.querySelector("#open-topics .doubt").innerText.includes("9")`)
+	p.Says("doubt", "#open-topics .doubt", 1)
 	p.CheckLayout("groups")
 
 	p.click(`#groups [data-partition="1"]`)
@@ -300,7 +307,7 @@ func testSkipped(p *page) {
 	consumer.Close()
 	p.produce(order("o-1"), order("o-2"), order("o-3"))
 	p.check(p.consume("billing-2", 1).CommitUncommittedOffsets(p.t.Context()))
-	p.shows("#groups .reading", "Consumed 2 records of orders: 2 skipped")
+	p.reads(2, 2)
 }
 
 // testCommand lets a shell split the command.

@@ -75,15 +75,15 @@ func testSearchFollows(p *page) {
 func testNewVerdict(p *page) {
 	p.start(kafkatest.Topic("orders", 3))
 	p.produceOrders(3)
-	p.shows("#headline", "✓ orders is exactly once")
+	p.has("#verdict.good", 1)
 	p.shows("#verdict .bar [data-do=reset]", "Begin a new verdict")
 	p.Run(`window.confirm = () => true`)
 	p.click("#verdict [data-do=reset]")
-	p.shows("#headline", "Nothing was produced since the last reset")
+	p.Says("headline", "#verdict.plain #headline", 1)
 
 	p.broker.Expect("orders", 0) // so the verdict lists the topic
 	p.check(p.consume("billing-1", 3).CommitUncommittedOffsets(p.t.Context()))
-	p.shows("#verdict .topic summary", "– orders has no new records")
-	p.shows("#headline", "Nothing was produced since the last reset")
+	p.Says("topic", "#verdict .topic summary", 1)
+	p.Says("headline", "#verdict.plain #headline", 1)
 	p.has("#verdict.good, #verdict .good, #verdict .counts", 0)
 }

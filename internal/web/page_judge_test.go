@@ -84,7 +84,7 @@ func testBatchTransactions(p *page) {
 	p.shows("#batches .transaction", "open")
 	p.check(client.EndTransaction(p.t.Context(), kgo.TryAbort))
 	p.shows("#batches .transaction", "aborted")
-	p.shows("#verdict.plain #headline", "– orders has no committed records")
+	p.Says("headline", "#verdict.plain #headline", 1)
 	p.has("#verdict .good, #batches .good", 0)
 
 	p.check(client.BeginTransaction())
@@ -94,7 +94,7 @@ func testBatchTransactions(p *page) {
 	p.has("#batches > li > details", 3)
 	p.shows("#batches .transaction", "committed", "aborted")
 	p.openBatch(3)
-	p.shows("#batches .conclusion", "The transaction was aborted, so consumers with read_committed skip this batch.")
+	p.Says("conclusion", "#batches .conclusion", 1)
 }
 
 func testRetryInLargerBatch(p *page) {
@@ -103,11 +103,11 @@ func testRetryInLargerBatch(p *page) {
 	client := p.eager(kgo.DisableIdempotentWrite(), kgo.ManualFlushing())
 	p.sendBatch(client, orders("orders", 0, 1))
 	p.sendBatch(client, orders("orders", 0, 3))
-	p.shows("#headline", "✗ orders is not exactly once")
-	p.shows("#batches .remark", "duplicated", "duplicated")
+	p.Says("remarks", "#batches .remark .bad", 2)
+	p.Says("headline", "#verdict.bad #headline", 1)
 	p.openBatch(1)
 	p.openBatch(2)
-	p.shows("#batches .conclusion.bad", "✗ 1 of 3 records is stored twice.", "✗ The record is stored twice.")
+	p.Says("conclusions", "#batches .conclusion.bad", 2)
 }
 
 func testEqualBatches(p *page) {
@@ -117,7 +117,7 @@ func testEqualBatches(p *page) {
 		p.sendBatch(client, orders("orders", 0, 1))
 	}
 	p.shows("#batches .attempts", "stored ✓ acknowledged", "stored ✓ acknowledged")
-	p.shows("#headline", "✓ orders is exactly once")
+	p.has("#verdict.good", 1)
 }
 
 func testRetryAcrossRestart(p *page) {
@@ -132,11 +132,11 @@ func testRetryAcrossRestart(p *page) {
 	first.Close()
 
 	p.start(options...)
-	p.shows("#headline", "Nothing was produced since the start")
+	p.Says("headline", "#verdict.plain #headline", 1)
 	send()
-	p.shows("#batches .remark", "doubt")
+	p.Says("remark", "#batches .remark .warn", 1)
 	p.openBatch(1)
-	p.shows("#batches .conclusion.warn", "? A doubt: 1 record equals one from before the broker's restart: on purpose, or written twice?")
+	p.Says("conclusion", "#batches .conclusion.warn", 1)
 	p.agreesWithVerdict("")
 }
 
@@ -233,14 +233,12 @@ func (p *page) agreesWithVerdict(query string) {
 	p.check(json.NewDecoder(response.Body).Decode(&v))
 	p.t.Log(v.Text)
 
-	// Each topic has the line of the command, with its state and its counts.
+	// Each topic has the headline of the command, with its state and its counts.
 	p.has("#verdict .topic", len(v.Topics))
-	for _, line := range strings.Split(v.Text, "\n") {
-		for _, t := range v.Topics {
-			if strings.HasPrefix(line, t.Name+" ") {
-				p.Await(fmt.Sprintf(`[...document.querySelectorAll("#verdict .topic > details > summary")].some((s) => s.textContent.slice(2).startsWith(%q))`, line))
-			}
-		}
+	for _, t := range v.Topics {
+		h := verdict.HeadlineOf(&t, v.Result)
+		p.Await(fmt.Sprintf(`[...document.querySelectorAll("#verdict .topic > details > summary")].some((s) => s.textContent.includes(%q) && s.textContent.includes(%q))`,
+			t.Name, h.Claim+h.Detail))
 	}
 	looks := map[verdict.State]string{
 		verdict.NotExactlyOnce: ".bad", verdict.Pending: ".waiting", verdict.Undecided: ".warn", verdict.ExactlyOnce: ":not(.bad, .waiting)",
@@ -249,16 +247,16 @@ func (p *page) agreesWithVerdict(query string) {
 
 	// The batches add up to the counts.
 	for _, t := range v.Topics {
-		records := func(tag string, want uint64) {
+		records := func(selector, tag string, want uint64) {
 			p.t.Helper()
-			p.Await(fmt.Sprintf(`[...document.querySelectorAll("#batches .attempts .tag")].filter((e) => %s.test(e.textContent)).map((e) => e.closest("summary"))
+			p.Await(fmt.Sprintf(`[...document.querySelectorAll("#batches %s")].filter((e) => %s.test(e.textContent)).map((e) => e.closest("summary"))
 				.filter((s) => s.querySelector(".name b").textContent === "%s-0").reduce((n, s) => n + parseInt(s.querySelector(".name small").textContent), 0) === %d`,
-				tag, t.Name, want))
+				selector, tag, t.Name, want))
 		}
-		records("/^stored/", t.Counts.Records)
-		records("/^aborted$/", t.Counts.Aborted)
-		records("/^open$/", uint64(t.Pending+t.Totals[verdict.NeverCommitted]))
-		records("/^stored again$/", uint64(t.Totals[verdict.Duplicated]))
-		records("/^duplicated$/", uint64(t.Totals[verdict.Duplicated]))
+		records(".attempts .tag", "/^stored/", t.Counts.Records)
+		records(".attempts .tag", "/^aborted$/", t.Counts.Aborted)
+		records(".attempts .tag", "/^open$/", uint64(t.Pending+t.Totals[verdict.NeverCommitted]))
+		records(".attempts .tag", "/^stored again$/", uint64(t.Totals[verdict.Duplicated]))
+		records(".remark .bad", "/./", uint64(t.Totals[verdict.Duplicated]+t.Totals[verdict.NeverCommitted]))
 	}
 }

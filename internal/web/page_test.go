@@ -99,7 +99,7 @@ func testEmptyPage(t *testing.T, b *browser) {
 	h := b.visit(t)
 	b.await(`document.getElementById("kafka").textContent === "127.0.0.1:9092"`)
 	b.await(`document.getElementById("seed").textContent === "42"`)
-	b.await(headline + ` === "Nothing was produced yet"`)
+	b.says("no records", "#verdict.plain #headline", 1)
 	b.await(`document.title === "Fencepost"`)
 	b.await(`document.getElementById("batches").innerText === "No batches."`)
 	run[any](b, `document.querySelector("#copy-kafka button").focus()`)
@@ -108,8 +108,8 @@ func testEmptyPage(t *testing.T, b *browser) {
 	for _, rule := range run[[]string](b, `return [...document.querySelectorAll("#examples button")].map((e) => e.dataset.text)`) {
 		h.addRule(rule) // fails if it is invalid
 	}
-	conclusions := `[...document.querySelectorAll("#example .conclusion")].map((c) => c.innerText.slice(0, 26)).join(" | ")`
-	b.await(conclusions + ` === "✗ The record is stored twi | ✓ The record is stored onc"`)
+	b.says("bad example", "#example .conclusion.bad", 1)
+	b.says("good example", "#example .conclusion.good", 1)
 	run[any](b, `document.querySelector("#meaning button").click()`)
 	b.await(`document.getElementById("rule").value === "` + loseEveryAck + `"`)
 	checkConsole(t, b)
@@ -120,13 +120,13 @@ func testVerdict(t *testing.T, b *browser) {
 	h.addRule("error NOT_LEADER_OR_FOLLOWER before produce topic=orders")
 	h.produce(batch{topic: "orders", producer: 1000, records: 2})
 	h.produce(batch{topic: "audit", records: 2})
-	b.await(headline + ` === "… 1 of 2 topics is pending"`)
-	b.await(`document.querySelector("#passed-topics summary").textContent === "– audit has no finding: 2 records in 1 batch"`)
+	b.says("passed topic", "#passed-topics .topic > details > summary", 1)
+	b.says("pending", "#verdict.waiting #headline", 1)
 	run[any](b, `document.getElementById("final").click()`)
-	b.await(headline + ` === "✗ 1 of 2 topics is not exactly once"`)
-	b.await(`document.title === "✗ 1 of 2 topics is not exactly once – Fencepost"`)
-	b.await(`document.getElementById("meaning").innerText === "2 records are missing."`)
-	b.await(`document.querySelector("#open-topics .findings").innerText.includes("missing")`)
+	b.says("final", "#verdict.bad :is(#headline, #meaning)", 2)
+	b.await(`document.title === ` + headline + ` + " – Fencepost"`)
+	b.await(`document.querySelectorAll("#open-topics .findings > li").length === 1`)
+	b.says("finding", "#open-topics .findings > li .tag.bad", 1)
 	b.await(`document.getElementById("final").hidden`)
 	checkConsole(t, b)
 }
@@ -139,14 +139,13 @@ func testPending(t *testing.T, b *browser) {
 	h.addRule("error REQUEST_TIMED_OUT after produce")
 	for range 3 {
 		h.produce(batch{topic: "orders", producer: 1000, records: 10})
-		b.await(headline + ` === "… orders is pending"`)
+		b.looks("waiting")
 		if n := run[int](b, `return document.querySelectorAll("#verdict .bad").length`); n > 0 {
 			t.Errorf("got %d findings, want none", n)
 		}
 	}
 	h.produce(batch{topic: "orders", producer: 1000, records: 10})
-	b.await(headline + ` === "✓ orders is exactly once"`)
-	b.await(`document.querySelector("#example h2").innerText === "A response was lost, and nothing was stored twice"`)
+	b.says("", "#verdict.good #headline, #example h2", 2)
 	checkConsole(t, b)
 }
 
@@ -156,8 +155,9 @@ func testDoubt(t *testing.T, b *browser) {
 	for range 2 {
 		h.produce(batch{topic: "orders", records: 1})
 	}
-	b.await(headline + `.startsWith("? orders is undecided")`)
-	b.await(`[...document.querySelectorAll(".doubt")].some((p) => p.innerText.includes("equals an earlier one") && p.innerText.includes("decided by --records"))`)
+	b.says("doubt", "#verdict.warn .doubt", 1)
+	b.says("headline", "#headline", 1)
+	b.await(`document.querySelector(".doubt").innerText.includes("--records")`)
 	checkConsole(t, b)
 }
 
@@ -179,8 +179,8 @@ func testManyTopics(t *testing.T, b *browser) {
 			}
 		}
 	}
-	b.await(headline + ` === "✗ 10 of 100 topics are not exactly once"`)
-	b.await(`document.getElementById("passed").innerText === "90 topics are exactly once"`)
+	b.await(`document.querySelectorAll("#passed-topics .topic").length === 90 && document.querySelectorAll("#open-topics .topic").length === 10`)
+	b.says("", "#verdict.bad :is(#headline, #passed)", 2)
 	findings := `document.querySelectorAll("#open-topics > :first-child .findings > li").length`
 	b.await(findings + ` === 3`)
 	b.resize(1280, 900)
@@ -247,7 +247,7 @@ func testFindingPicture(t *testing.T, b *browser) {
 	for _, want := range []string{
 		"Producer plain", "The producer sends 2 records.", "Idempotence is off", "delivered", "stored The broker appends the records at offsets 0–1",
 		"response lost", loseEveryAck, "No response came", "So it sends them again.", "delivered again", "stored again", "at offsets 2–3",
-		"acknowledged: offsets 2–3", "✗ Each record is stored twice.",
+		"acknowledged: offsets 2–3",
 	} {
 		found := strings.Index(text[at:], want)
 		if found < 0 {
@@ -255,6 +255,7 @@ func testFindingPicture(t *testing.T, b *browser) {
 		}
 		at += found
 	}
+	b.says("conclusion", "#open-topics .picture .conclusion.bad", 1)
 	checkConsole(t, b)
 }
 
@@ -268,7 +269,7 @@ func testPictureWithoutEvents(t *testing.T, b *browser) {
 	b.visitServer(t, h.server.handler)
 	t.Cleanup(func() { h.server.Shutdown(t.Context()) }) // only event streams are open
 	b.await(pictureText("#open-topics") + `.includes("It appends the record at offset 29.")`)
-	b.await(pictureText("#open-topics") + `.includes("✗ Each record is stored twice.")`)
+	b.says("conclusion", "#open-topics .picture .conclusion.bad", 1)
 	b.await(`!` + pictureText("#open-topics") + `.includes("This is broker")`)
 	b.await(`document.getElementById("missed").innerText.startsWith("1 event is not on this page.")`)
 	checkConsole(t, b)
@@ -283,7 +284,7 @@ func testRetryPicture(t *testing.T, b *browser) {
 	h.produce(batch{topic: "orders", producer: 1000, first: 60, records: 10})
 	b.await(row(0) + `.includes("recognized ✓ acknowledged")`)
 	run[any](b, `document.querySelector("#batches summary").click()`)
-	b.await(pictureText("#batches") + `.includes("✓ Each record is stored once, and the producer knows it.")`)
+	b.says("conclusion", "#batches .picture .conclusion.good", 1)
 	b.await(pictureText("#batches") + `.includes("response dropped")`)
 	windows := `[...document.querySelectorAll("#batches .window")].map((w) => w.innerText.replace(/\s+/g, " ")).join(" | ")`
 	b.await(windows + ` === "20–29 30–39 40–49 50–59 60–69 | 20–29 30–39 40–49 50–59 60–69"`)
@@ -461,7 +462,7 @@ func testPageReset(t *testing.T, b *browser) {
 	run[any](b, `document.querySelector("[data-do=reset]").click()`)
 	b.call("POST", "/alert/accept", nil, nil)
 	b.await(`document.getElementById("batches").innerText === "No batches."`)
-	b.await(headline + ` === "Nothing was produced since the last reset"`)
+	b.says("", "#verdict.plain #headline", 1)
 	if n := len(h.journal.Events()); n != 0 {
 		t.Errorf("the broker has %d events", n)
 	}
@@ -484,17 +485,19 @@ func testRestart(t *testing.T, b *browser) {
 		h.server.handler.ServeHTTP(w, r)
 	}))
 	first.produceNonidempotent(1)
-	b.await(headline + ` === "✓ audit is exactly once"`)
+	b.looks("good")
+	b.await(headline + `.includes("audit")`)
 	current.Store(nil)
 	first.server.Shutdown(t.Context()) // only event streams are open
 	b.await(`document.getElementById("gone").innerText .startsWith("The broker does not respond. This is its last state.")`)
 	b.await(`document.title === "⚠ Disconnected – Fencepost"`)
-	b.await(headline + ` === "✓ audit is exactly once"`)
+	b.looks("good")
+	b.await(headline + `.includes("audit")`)
 	current.Store(second)
 	defer second.server.Shutdown(t.Context()) // as above
 	b.await(isLive + ` && document.getElementById("gone").innerText === ""`)
 	b.await(`document.getElementById("seed").textContent === "7"`)
-	b.await(headline + ` === "Nothing was produced yet"`)
+	b.says("no records", "#verdict.plain #headline", 1)
 	b.await(rows + ` === 0`)
 }
 

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/fencepostmq/fencepost/internal/testkit/savedtext"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 )
 
@@ -114,21 +115,18 @@ func TestVerdictErrors(t *testing.T) {
 func TestVerdictText(t *testing.T) {
 	h := newHarness(t)
 	h.produceExamples()
-	want, err := h.journal.Verdict(t.Context(), verdict.Query{Final: true})
-	if err != nil {
-		t.Fatal(err)
-	}
-	unfired := "fault \"drop before fetch\" never fired\n  saw no fetch request, nor any other\nFAILED\n"
 	h.addRule("drop before fetch")
-	if got := decode[Verdict](t, h.get("/verdict?final=true")).Text; got != want.String()+unfired {
-		t.Errorf("got field text\n%s, want\n%s", got, want.String()+unfired)
+	want := decode[Verdict](t, h.get("/verdict?final=true")).Text
+	if !strings.Contains(want, "drop before fetch") || !strings.Contains(want, "FAILED") {
+		t.Errorf("want the rule and the result in the field text:\n%s", want)
 	}
+	savedtext.Check(t, "", want)
 	w := h.do(httpCall{method: "GET", path: "/verdict?final=true", header: map[string]string{"Accept": "text/plain"}})
 	if got := w.Header().Get("Content-Type"); got != "text/plain; charset=utf-8" {
 		t.Errorf("got type %q", got)
 	}
-	if got := w.Body.String(); got != want.String()+unfired {
-		t.Errorf("got\n%s, want\n%s", got, want.String()+unfired)
+	if got := w.Body.String(); got != want {
+		t.Errorf("got\n%s, want\n%s", got, want)
 	}
 }
 
@@ -160,9 +158,10 @@ func TestVerdictFindings(t *testing.T) {
 		h.produce(batch{topic: "orders", first: n, records: 1})
 		h.produce(batch{topic: "orders", first: n, records: 1})
 	}
+	whole := decode[Verdict](t, h.get("/verdict")).Text
 	for query, want := range map[string]int{"": 5, "?findings=2": 2, "?findings=0": 0, "?findings=9": 5} {
 		v := decode[Verdict](t, h.get("/verdict"+query))
-		if got := len(v.Topics[0].Findings); got != want || strings.Count(v.Text, "duplicated") != 5 {
+		if got := len(v.Topics[0].Findings); got != want || v.Topics[0].Totals[verdict.Duplicated] != 5 || v.Text != whole {
 			t.Errorf("/verdict%s has %d findings, want %d, and the text\n%s", query, got, want, v.Text)
 		}
 	}
