@@ -41,13 +41,16 @@ func TestClientCA(t *testing.T) {
 		name, args, want string
 		passes           bool
 	}{
-		{"the right certificate", right, "orders is exactly once: 3 records", true},
+		{"the right certificate", right, "", true},
 		{"no certificate", "", "the client has sent no certificate", false},
 		{"another CA", wrong, "certificate signed by unknown authority", false},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			code, p := commandtest.Run(t, "--tls", "auto", "--tls-client-ca", caFile, "--", "sh", "-c", kcat+tt.args)
-			if output := p.Stdout.String() + p.Stderr.String(); (code == 0) != tt.passes || !strings.Contains(output, tt.want) {
+			code, r, p := runWithReport(t, "--tls", "auto", "--tls-client-ca", caFile, "--", "sh", "-c", kcat+tt.args)
+			if tt.passes && onlyTopic(t, r.Verdict).Counts.Records != 3 {
+				t.Errorf("want 3 records:\n%s", r.Text)
+			}
+			if output := p.Stdout.String() + p.Stderr.String() + r.Text; (code == 0) != tt.passes || !strings.Contains(output, tt.want) {
 				t.Errorf("exit code %d, want %q in:\n%s", code, tt.want, output)
 			}
 		})

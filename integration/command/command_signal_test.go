@@ -33,7 +33,7 @@ func TestCommandForwardsSignals(t *testing.T) {
 			if code := p.Signal(t, s.signal); code != 7 || !strings.HasSuffix(p.Stdout.String(), "got "+s.name+"\n") {
 				t.Errorf("exit code %d, output %q", code, p.Stdout.String())
 			}
-			if !strings.Contains(p.Stderr.String(), "no batch was produced") {
+			if !strings.Contains(p.Stderr.String(), "FAILED") {
 				t.Errorf("no verdict in %s", p.Stderr.String())
 			}
 		})
@@ -51,7 +51,7 @@ func TestCommandServesUntilSignal(t *testing.T) {
 				t.Fatal(err)
 			}
 			defer conn.Close()
-			if code := broker.Signal(t, s); code != 0 || !strings.Contains(broker.Stdout.String(), "no batch was produced") {
+			if code := broker.Signal(t, s); code != 0 || !strings.Contains(broker.Stdout.String(), "PASSED") {
 				t.Errorf("exit code %d, output: %s", code, broker.Stdout.String())
 			}
 		})

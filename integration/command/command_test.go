@@ -12,7 +12,10 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
+	"github.com/fencepostmq/fencepost/internal/testkit/savedtext"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
+	"github.com/fencepostmq/fencepost/internal/verdict"
+	"github.com/fencepostmq/fencepost/internal/web"
 	"github.com/fencepostmq/fencepost/kafkatest"
 )
 
@@ -64,6 +67,8 @@ func TestCommandRunsProgram(t *testing.T) {
 	})
 }
 
+var lineWithPort = regexp.MustCompile(`.*127\.0\.0\.1:.*\n`)
+
 func TestCommandExitCode(t *testing.T) {
 	t.Parallel()
 	plainFile := filepath.Join(t.TempDir(), "file")
@@ -76,24 +81,27 @@ func TestCommandExitCode(t *testing.T) {
 		want    int
 		message string
 	}{
-		{"0 if no records are expected and none arrive", []string{"--records", "0", "--", "true"}, 0, "no batch was produced"},
-		{"1 if no records arrive", []string{"--", "true"}, 1, "no batch was produced"},
-		{"1 of verdict --final if no records arrive", []string{"--records", "0", "--", commandtest.Path(t), "verdict", "--final"}, 1, "do the clients use this broker?"},
-		{"the program's", []string{"--", "sh", "-c", "exit 3"}, 3, "no batch was produced"},
-		{"1 if a fault never fired", []string{"--fault", "drop after produce", "--", "true"}, 1, "fault \"drop after produce\" never fired\n  saw no produce request"},
-		{"1 if a fault never fired and the program fails", []string{"--fault", "drop after produce", "--", "sh", "-c", "exit 3"}, 1, "never fired"},
-		{"the program's with --expect nothing", []string{"--expect", "nothing", "--fault", "drop after produce", "--", "sh", "-c", "exit 3"}, 3, "never fired"},
+		{"0 if no records are expected and none arrive", []string{"--records", "0", "--", "true"}, 0, "PASSED"},
+		{"1 if no records arrive", []string{"--", "true"}, 1, "FAILED"},
+		{"1 of verdict --final if no records arrive", []string{"--records", "0", "--", commandtest.Path(t), "verdict", "--final"}, 1, "FAILED"},
+		{"the program's", []string{"--", "sh", "-c", "exit 3"}, 3, "FAILED"},
+		{"1 if a fault never fired", []string{"--fault", "drop after produce", "--", "true"}, 1, "FAILED"},
+		{"1 if a fault never fired and the program fails", []string{"--fault", "drop after produce", "--", "sh", "-c", "exit 3"}, 1, "FAILED"},
+		{"the program's with --expect nothing", []string{"--expect", "nothing", "--fault", "drop after produce", "--", "sh", "-c", "exit 3"}, 3, "FAILED"},
 		{"126 if the file is not executable", []string{"--", plainFile}, 126, "cannot run " + plainFile + ": "},
 		{"126 for a directory", []string{"--", "/"}, 126, "cannot run /: "},
 		{"127 for an unknown program", []string{"--", "no-such-program"}, 127, "cannot run no-such-program: "},
 		{"127 for a missing file", []string{"--", "/no/such/file"}, 127, "cannot run /no/such/file: "},
-		{"128 plus the signal that killed the program", []string{"--", "sh", "-c", "kill -KILL $$"}, 128 + int(syscall.SIGKILL), "no batch was produced"},
+		{"128 plus the signal that killed the program", []string{"--", "sh", "-c", "kill -KILL $$"}, 128 + int(syscall.SIGKILL), "FAILED"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
-			code, p := commandtest.Run(t, c.args...)
+			code, p := commandtest.Run(t, append([]string{"--seed", "42"}, c.args...)...)
 			if code != c.want || !strings.Contains(p.Stdout.String()+p.Stderr.String(), c.message) {
 				t.Errorf("exit code %d, want %d and %q: %s", code, c.want, c.message, p.Stderr.String())
+			}
+			if c.message == "PASSED" || c.message == "FAILED" {
+				savedtext.Check(t, "", lineWithPort.ReplaceAllString(p.Stdout.String()+p.Stderr.String(), ""))
 			}
 		})
 	}
@@ -102,16 +110,18 @@ func TestCommandExitCode(t *testing.T) {
 func TestCommandWithoutRecords(t *testing.T) {
 	t.Parallel()
 	tier.RequireProgram(t, "bash", "bash")
-	for script, hint := range map[string]string{
-		"true": "does the program read KAFKA_BOOTSTRAP_SERVERS?",
+	for script, name := range map[string]string{
+		"true": "no connection",
 		// The broker closes the connection, because four zeros are no request.
-		`exec 3<>"/dev/tcp/${KAFKA_BOOTSTRAP_SERVERS/:/\/}"; printf '\0\0\0\0' >&3; cat <&3`: "connected but produced nothing: does it exit before it flushes its producer?",
+		`exec 3<>"/dev/tcp/${KAFKA_BOOTSTRAP_SERVERS/:/\/}"; printf '\0\0\0\0' >&3; cat <&3`: "no request",
 		// An ApiVersions request.
-		`exec 3<>"/dev/tcp/${KAFKA_BOOTSTRAP_SERVERS/:/\/}"; printf '\0\0\0\12\0\22\0\0\0\0\0\1\377\377' >&3; cat <&3`: `produced nothing after "disconnect before api_versions"`,
+		`exec 3<>"/dev/tcp/${KAFKA_BOOTSTRAP_SERVERS/:/\/}"; printf '\0\0\0\12\0\22\0\0\0\0\0\1\377\377' >&3; cat <&3`: "the rule fires",
 	} {
-		if code, p := commandtest.Run(t, "--fault", "disconnect before api_versions", "--", "bash", "-c", script); code != 1 || !strings.Contains(p.Stderr.String(), hint) {
-			t.Errorf("%s: exit code %d, want 1 and %q: %s", script, code, hint, p.Stderr.String())
+		code, r, _ := runWithReport(t, "--fault", "disconnect before api_versions", "--", "bash", "-c", script)
+		if code != 1 {
+			t.Errorf("%s: exit code %d, want 1: %s", name, code, r.Text)
 		}
+		savedtext.Check(t, name, r.Text)
 	}
 }
 
@@ -173,7 +183,8 @@ func TestCommandUsageError(t *testing.T) {
 func TestCommandDelayedResponse(t *testing.T) {
 	t.Parallel()
 	kcat := commandtest.Kcat(t)
-	broker, addr := commandtest.Serve(t, "--seed", "42", "--topic", "orders", "--fault", "delay 1h after produce times=all")
+	file, read := reportFile(t)
+	broker, addr := commandtest.Serve(t, "--report", file, "--seed", "42", "--topic", "orders", "--fault", "delay 1h after produce times=all")
 	producer := commandtest.Start(t, nil, "order\n", kcat, "-P", "-b", addr, "-t", "orders")
 	consumer := commandtest.Start(t, nil, "", kcat, "-C", "-b", addr, "-t", "orders", "-o", "beginning", "-c", "1")
 	if code := consumer.Wait(t); code != 0 { // the record is stored
@@ -183,8 +194,8 @@ func TestCommandDelayedResponse(t *testing.T) {
 	if code := broker.Signal(t, syscall.SIGTERM); code != 1 {
 		t.Errorf("the broker ended with exit code %d", code)
 	}
-	if want := "orders is not exactly once (seed 42)\n  unconfirmed "; !strings.Contains(broker.Stdout.String(), want) {
-		t.Errorf("the output is %q, want %q", broker.Stdout.String(), want)
+	if v := onlyTopic(t, read().Verdict); v.Seed != 42 || len(v.Findings) != 1 || v.Findings[0].Kind != verdict.Unconfirmed {
+		t.Errorf("want an unconfirmed record and the seed 42:\n%s", v)
 	}
 }
 
@@ -203,9 +214,9 @@ func TestCommandOtherBroker(t *testing.T) {
 	} {
 		t.Run(strings.Join(tt.flags, " "), func(t *testing.T) {
 			t.Parallel()
-			code, p := commandtest.Run(t, append(tt.flags, write...)...)
-			if out := p.Stderr.String(); code != tt.code || (code == 1) != strings.Contains(out, "does the program read KAFKA_BOOTSTRAP_SERVERS?") {
-				t.Errorf("exit code %d, want %d: %s", code, tt.code, out)
+			code, r, _ := runWithReport(t, append(tt.flags, write...)...)
+			if code != tt.code || (code == 1) != strings.Contains(r.Text, "KAFKA_BOOTSTRAP_SERVERS") {
+				t.Errorf("exit code %d, want %d: %s", code, tt.code, r.Text)
 			}
 		})
 	}
@@ -218,24 +229,14 @@ func TestCommandConfluent(t *testing.T) {
 		name, idempotence string
 		code              int
 		offsets           [3]int
-		verdict           string
 	}{
-		{"idempotent", "true", 0, [3]int{0, 1, 2}, `
-orders is exactly once: 3 records in 3 batches, 3 responses lost, 3 retries recognized
-`},
-		{"not idempotent", "false", 1, [3]int{1, 3, 5}, `
-orders is not exactly once (seed 42)
-  duplicated  offsets 0 and 1 hold key "o-0": sent again without idempotence after its response was lost
-  duplicated  offsets 2 and 3 hold key "o-1": sent again without idempotence after its response was lost
-  duplicated  offsets 4 and 5 hold key "o-2": sent again without idempotence after its response was lost
-    caused by "disconnect after produce attempt=1 times=all"
-    to do: turn on idempotence (enable.idempotence=true)
-`},
+		{"idempotent", "true", 0, [3]int{0, 1, 2}},
+		{"not idempotent", "false", 1, [3]int{1, 3, 5}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
 			writer := commandtest.Writer(t, "confluent-kafka", append([]string{"3", "each", "enable.idempotence=" + tt.idempotence}, commandtest.ConfluentFastRetries...)...)
-			code, p := commandtest.Run(t, append([]string{"--seed", "42", "--http", "off", "--fault", "disconnect after produce attempt=1 times=all", "--"}, writer...)...)
+			code, r, p := runWithReport(t, append([]string{"--seed", "42", "--http", "off", "--fault", "disconnect after produce attempt=1 times=all", "--"}, writer...)...)
 			var output string
 			for i, offset := range tt.offsets {
 				output += fmt.Sprintf("o-%d acknowledged at offset %d\n", i, offset)
@@ -243,9 +244,10 @@ orders is not exactly once (seed 42)
 			if code != tt.code || p.Stdout.String() != output {
 				t.Errorf("exit code %d, output:\n%s\nwant %d and:\n%s", code, p.Stdout.String(), tt.code, output)
 			}
-			if !strings.Contains(p.Stderr.String(), tt.verdict) {
-				t.Errorf("the verdict is: %s\nwant: %s", p.Stderr.String(), tt.verdict)
+			if v := onlyTopic(t, r.Verdict); v.Counts.ResponsesLost != 3 || v.Totals[verdict.Duplicated]+int(v.Counts.Duplicates) != 3 {
+				t.Errorf("want 3 lost responses and 3 retries:\n%s", v)
 			}
+			savedtext.Check(t, "", r.Text)
 		})
 	}
 }
@@ -254,14 +256,11 @@ func TestCommandDemoJSON(t *testing.T) {
 	tier.Need(t, tier.EndToEnd)
 	t.Parallel()
 	code, p := commandtest.Run(t, "demo", "--output", "json")
-	var v struct {
-		OK   bool
-		Text string
-	}
+	var v web.Verdict
 	if err := json.Unmarshal([]byte(p.Stdout.String()), &v); err != nil {
 		t.Fatal(err)
 	}
-	if code != 0 || !v.OK || !strings.HasPrefix(v.Text, "orders is exactly once: 1000 records") {
+	if orders := onlyTopic(t, v); code != 0 || !v.OK || orders.State != verdict.ExactlyOnce || orders.Counts.Records != 1000 {
 		t.Errorf("exit code %d, verdict %+v", code, v)
 	}
 }

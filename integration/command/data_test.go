@@ -11,6 +11,7 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
 	"github.com/fencepostmq/fencepost/internal/testkit/servertest"
+	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/sr"
 )
@@ -41,7 +42,9 @@ func TestData(t *testing.T) {
 		b := startAtFixedPort(t, flags...)
 		b.killAfterAppend(b.client(), flags...)
 		b.want("topics", 0, "orders  1 partition, 3 records\n")
-		b.want("verdict", 0, "orders is exactly once: 1 record in 1 batch, 1 retry recognized\n")
+		if v := b.wantVerdict(0); v.State != verdict.ExactlyOnce || v.Counts.Records != 1 || v.Counts.Duplicates != 1 {
+			t.Errorf("want 1 record and 1 recognized retry:\n%s", v)
+		}
 	})
 	t.Run("a retry without idempotence is a doubt", func(t *testing.T) {
 		t.Parallel()
@@ -49,8 +52,11 @@ func TestData(t *testing.T) {
 		b := startAtFixedPort(t, flags...)
 		b.killAfterAppend(b.client(kgo.DisableIdempotentWrite()), flags...)
 		b.want("topics", 0, "orders  1 partition, 4 records\n")
-		b.want("verdict", 3, `doubt  1 record equals one from before the broker's restart: on purpose, or written twice? (value "second")`)
-		b.want("verdict --strict", 1, "before the broker's restart")
+		for _, v := range []verdict.Topic{b.wantVerdict(3), b.wantVerdict(1, "--strict")} {
+			if d := v.Doubts; len(d) != 1 || d[0].Kind != verdict.DoubtBeforeRestart || d[0].Records != 1 || !strings.Contains(d[0].Text, "second") {
+				t.Errorf("want a doubt about the second record:\n%s", v)
+			}
+		}
 	})
 	t.Run("a schema keeps its id", func(t *testing.T) {
 		t.Parallel()

@@ -4,12 +4,14 @@ import (
 	"context"
 	"encoding/json"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
+	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/fencepostmq/fencepost/internal/web"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
@@ -62,7 +64,8 @@ func TestTestsThatKeepRecords(t *testing.T) {
 	for _, key := range []string{"o-1", "o-2"} {
 		b.nextTest(t, "")
 		send(key)
-		if v := b.verdictOfTest(t); v.OK || strings.Count(v.Text, "duplicated") != 1 || !strings.Contains(v.Text, key) {
+		v := b.verdictOfTest(t)
+		if all := onlyTopic(t, v).Findings; v.OK || len(all) != 1 || all[0].Kind != verdict.Duplicated || !strings.Contains(all[0].First, key) {
 			t.Errorf("want only the duplicate of %s:\n%s", key, v.Text)
 		}
 	}
@@ -89,7 +92,7 @@ func TestConsumerThatOutlivesTests(t *testing.T) {
 		if err := consumer.CommitRecords(ctx, consumer.PollFetches(ctx).Records()...); err != nil {
 			t.Fatal(err)
 		}
-		if v := b.verdictOfTest(t); !v.OK || !strings.Contains(v.Text, "consumed 1 record of orders: 0 read again, 0 skipped, lag 0") {
+		if v := b.verdictOfTest(t); !v.OK || !slices.Equal(v.Groups, []verdict.Group{{Name: "billing", Topic: "orders", Consumed: 1}}) {
 			t.Fatalf("test %d:\n%s", n, v.Text)
 		}
 	}

@@ -5,19 +5,22 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
+	"github.com/fencepostmq/fencepost/internal/testkit/savedtext"
 )
 
 func TestObserverIsNoFault(t *testing.T) {
 	t.Parallel()
 	kcat := commandtest.Kcat(t) + " -b $KAFKA_BOOTSTRAP_SERVERS -t orders"
-	run := func(script string) (int, string) {
-		code, p := commandtest.Run(t, "--fault", "observe before metadata", "--fault", "observe before end_txn", "--", "sh", "-c", script)
-		return code, p.Stderr.String()
+	run := func(script string) (int, report) {
+		code, r, _ := runWithReport(t, "--fault", "observe before metadata", "--fault", "observe before end_txn", "--", "sh", "-c", script)
+		return code, r
 	}
-	if code, report := run("seq 3 | " + kcat + " -P"); code != 0 || strings.Contains(report, "never fired") {
-		t.Errorf("a count of zero: exit code %d\n%s", code, report)
+	if code, r := run("seq 3 | " + kcat + " -P"); code != 0 || len(r.Unfired) > 0 {
+		t.Errorf("a count of zero: exit code %d\n%s", code, r.Text)
 	}
-	if _, report := run(kcat + " -L"); !strings.Contains(report, "the program connected but produced nothing") {
-		t.Errorf("a program without records:\n%s", report)
+	code, r := run(kcat + " -L")
+	if code != 1 || strings.Contains(r.Text, "observe") {
+		t.Errorf("a program without records: exit code %d\n%s", code, r.Text)
 	}
+	savedtext.Check(t, "without records", r.Text)
 }

@@ -11,7 +11,7 @@ import (
 // TestBrokersInArguments runs programs without a flag such as --env, with which all placeholders are replaced.
 func TestBrokersInArguments(t *testing.T) {
 	t.Parallel()
-	const hint = "{brokers} stays text inside a longer argument"
+	const hint = "BROKERS={brokers}" // the value for --env
 	for name, command := range map[string][]string{"single run": {"--"}, "with a supervisor": {"--timeout", "1m", "--"}, "sweep": {"sweep", "--"}} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

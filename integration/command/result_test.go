@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
+	"github.com/fencepostmq/fencepost/internal/testkit/savedtext"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
 
@@ -21,25 +22,27 @@ func TestResultWithInput(t *testing.T) {
 		how   string
 		flags []string
 		code  int
-		want  []string
+		want  []string // in the report
 	}{
-		"a charge that is set again":  {"set", withEffects, 0, []string{"the outputs are as without faults\nPASSED\n"}},
-		"a charge that is added":      {"add", withEffects, 1, []string{"decided by the comparison", "is 874, and 437 without faults", "\nFAILED\n"}},
-		"no output":                   {"add", kill, 3, []string{"decided by --expect at-least-once", "--effects", "\nUNDECIDED\n"}},
-		"no output, at least once":    {"add", append(kill, "--expect", "at-least-once"), 0, []string{"\nPASSED\n"}},
-		"a producer that still waits": {"relay", []string{"--topic", "charges", "--fault", "drop after produce"}, 3, []string{"\nUNDECIDED: ", "--wait 70s"}},
+		"a charge that is set again":  {"set", withEffects, 0, []string{"PASSED"}},
+		"a charge that is added":      {"add", withEffects, 1, []string{"874", "437", "FAILED"}},
+		"no output":                   {"add", kill, 3, []string{"--expect at-least-once", "--effects", "UNDECIDED"}},
+		"no output, at least once":    {"add", append(kill, "--expect", "at-least-once"), 0, []string{"PASSED"}},
+		"a producer that still waits": {"relay", []string{"--topic", "charges", "--fault", "drop after produce"}, 3, []string{"UNDECIDED", "--wait 70s"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			argv := commandtest.Writer(t, "confluent-kafka")
 			argv[len(argv)-1] = "confluent_charges.py"
-			code, p := commandtest.Run(t, slices.Concat([]string{"--http", "off", "--input", "orders=" + input}, tt.flags, []string{"--"}, argv, []string{tt.how, "{dir}"})...)
-			report := p.Stderr.String()
-			if code != tt.code || slices.ContainsFunc(tt.want, func(want string) bool { return !strings.Contains(report, want) }) {
-				t.Errorf("got exit code %d, want %d and %q:\n%s", code, tt.code, tt.want, report)
+			code, r, _ := runWithReport(t, slices.Concat([]string{"--seed", "42", "--http", "off", "--input", "orders=" + input}, tt.flags, []string{"--"}, argv, []string{tt.how, "{dir}"})...)
+			if code != tt.code || slices.ContainsFunc(tt.want, func(want string) bool { return !strings.Contains(r.Text, want) }) {
+				t.Errorf("got exit code %d, want %d and %q:\n%s", code, tt.code, tt.want, r.Text)
 			}
-			if code == 3 && (strings.Contains(report, "exactly once") || strings.Contains(report, "  lost  ")) {
-				t.Errorf("an undecided report claims too much:\n%s", report)
+			if slices.Contains(tt.flags, "--effects") && !r.Program.Compared {
+				t.Errorf("the outputs were not compared:\n%s", r.Text)
+			}
+			if code == 3 {
+				savedtext.Check(t, "", r.Text) // it must call nothing exactly once, and nothing lost
 			}
 		})
 	}

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
+	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
@@ -30,11 +31,16 @@ func TestTopicsAndReset(t *testing.T) {
 
 	b.want("topics delete orders prices", 0, "")
 	b.want("topics list --output json", 0, `[{"topic":"audit","partitions":2,"records":0}]`)
-	b.want("verdict", 1, `offsets 0 and 1 hold value "o-1"`)
+	b.want("verdict", 1, "o-1")
+	if v := b.wantVerdict(1); v.Totals[verdict.Duplicated] != 1 {
+		t.Errorf("want the duplicate in the deleted topic:\n%s", v)
+	}
 	b.want("reset", 0, "")
 	b.want("topics create orders:1", 0, "")
 	b.send(b.client(), "o-2", nil)
-	b.want("verdict", 0, "orders is exactly once: 1 record in 1 batch, 1 response lost")
+	if v := b.wantVerdict(0); v.State != verdict.ExactlyOnce || v.Counts.Records != 1 || v.Counts.ResponsesLost != 1 {
+		t.Errorf("want 1 record and 1 lost response:\n%s", v)
+	}
 }
 
 func TestTopicsOfRealCluster(t *testing.T) {

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
+	"github.com/fencepostmq/fencepost/internal/testkit/savedtext"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 )
@@ -62,7 +63,8 @@ func TestLateCommit(t *testing.T) {
 	if f.Kind != verdict.CommitUnconfirmed || f.Records != 1 || f.First != `key "unwanted"` || !strings.Contains(f.Rule, "hold before end_txn") {
 		t.Errorf("the finding is %+v, want one on the unwanted record, caused by the rule", f)
 	}
-	if !strings.Contains(f.Text, "delayed commit") || !strings.Contains(f.Text, "INVALID_TXN_STATE") || strings.Contains(f.Text, "lost") {
-		t.Errorf("the finding says %q, want the delayed commit and the failed abort, and no lost response", f.Text)
+	if !strings.Contains(f.Text, "INVALID_TXN_STATE") {
+		t.Errorf("the finding says %q, want the failed abort", f.Text)
 	}
+	savedtext.Check(t, "", f.Text) // it blames the delayed commit, and no lost response
 }
