@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/fault"
+	"github.com/fencepostmq/fencepost/internal/testkit/savedtext"
 )
 
 const loseEveryAck = "disconnect after produce attempt=1 times=all"
@@ -64,9 +65,10 @@ func TestListFaults(t *testing.T) {
 		t.Errorf("got %+v for the rule that fired", first)
 	}
 	if second.Text != "error NOT_LEADER_OR_FOLLOWER before produce topic=order" || second.Description == "" || second.Fired != 0 ||
-		second.NearMiss != `saw 1 produce request, 0 to "order": 1 to "orders"` || second.Closest != "topic=orders" {
+		second.NearMiss == "" || second.Closest != "topic=orders" {
 		t.Errorf("got %+v for the rule that did not fire", second)
 	}
+	savedtext.Check(t, "near miss", second.NearMiss)
 }
 
 func TestRemoveFaults(t *testing.T) {

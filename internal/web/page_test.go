@@ -452,7 +452,8 @@ func testNearMiss(t *testing.T, b *browser) {
 	h.addRule("observe before produce")
 	h.produce(batch{topic: "orders", producer: 1000, records: 1})
 	b.await(`document.querySelector("#rules li:last-child .hint")?.textContent === "counted 1 of 1 request"`)
-	b.await(`document.querySelector("#rules .near")?.textContent === 'waits for its first match: saw 1 produce request, 0 to "order": 1 to "orders"; did you mean topic=orders?'`)
+	b.await(`document.querySelector("#rules .near")?.textContent.includes("topic=orders")`)
+	b.says("", "#rules .near", 1)
 }
 
 func testPageReset(t *testing.T, b *browser) {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/readback"
+	"github.com/fencepostmq/fencepost/internal/testkit/savedtext"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/fencepostmq/fencepost/internal/wire"
 	"github.com/google/go-cmp/cmp"
@@ -335,9 +336,10 @@ func TestReset(t *testing.T) {
 	s.journal.Reset()
 	s.wantEvents()
 	v, err := s.journal.Verdict(t.Context(), verdict.Query{})
-	if want := "no batch was produced since the last reset\n"; err != nil || v.String() != want {
-		t.Errorf("%q, want %q", v, want)
+	if err != nil || len(v.Topics) > 0 || !v.WasReset() {
+		t.Errorf("got error %v, want no topic after a reset:\n%s", err, v)
 	}
+	savedtext.Check(t, "", v.String())
 	p.send(by(1000, 0, "v"))
 	s.wantEvents("#1 c/1 orders-0 producer 1000 epoch 0 sequence 0: accepted at offset 0; acknowledged")
 }
