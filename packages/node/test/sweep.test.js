@@ -31,11 +31,11 @@ test('a note is a warning', async (t) => {
   mentions('cannot drop', '--forbid teardown')(warn.mock.calls.map((call) => call.arguments[0]).join())
 })
 
-test('a forbidden note', () => assert.rejects(sweep(producer, { ...withNote, forbid: 'teardown' }), mentions('--forbid', 'cannot drop', 'FAILED')))
+test('a forbidden note', () => assert.rejects(sweep(producer, { ...withNote, forbid: 'teardown' }), (error) => mentions('cannot drop', 'FAILED')(error) && /^.*forbid/.test(String(error))))
 
 test('an undecided sweep', async () => {
   const options = { env: { KAFKA: '{brokers}', BEATS: '1' }, only: 'produce/after/disconnect/first', topics: ['orders'] }
-  await assert.rejects(sweep(producer, options), mentions('UNDECIDED', '--allow wrong-count'))
+  await assert.rejects(sweep(producer, options), /^.*UNDECIDED[^]*--allow wrong-count/)
   assert.match(await sweep(producer, { ...options, allow: 'wrong-count' }), /PASSED/)
 })
 

@@ -46,7 +46,7 @@ def test_baseline(tmp_path):
 def test_forbidden_note():
     with pytest.raises(AssertionError, match="FAILED") as failure:
         sweep_with_note(forbid="teardown")
-    failure.match("--forbid")
+    failure.match(r"^.*forbid")
     failure.match("cannot drop")
 
 
@@ -58,7 +58,7 @@ if os.environ["FENCEPOST_CELL"] != "none":
 """
     program = [sys.executable, "-c", one_more_after_a_fault]
     options = {"env": {"KAFKA": "{brokers}", "DEBUG": True}, "only": "produce/after/disconnect/first", "topics": ["orders"]}
-    with pytest.raises(AssertionError, match="UNDECIDED") as failure:
+    with pytest.raises(AssertionError, match=r"^.*UNDECIDED") as failure:
         sweep(program, **options)
     failure.match("--allow wrong-count")
     assert "PASSED" in sweep(program, allow="wrong-count", **options)

@@ -59,14 +59,16 @@ class SweepTest {
   void undecided() {
     Sweep sweep = Sweep.of(Producer.class, "orders", "a heartbeat").env("KAFKA", "{brokers}").flags("--only=produce/after/disconnect/first", "--topic=orders");
     String report = assertThrows(AssertionError.class, sweep::run).getMessage();
-    assertMentions(report, "UNDECIDED", "--allow wrong-count");
+    assertMentions(report.lines().findFirst().orElseThrow(), "UNDECIDED");
+    assertMentions(report, "--allow wrong-count");
     assertTrue(sweep.allow("wrong-count").run().contains("PASSED"));
   }
 
   @Test
   void forbiddenNote() {
     String report = assertThrows(AssertionError.class, withNote().forbid("teardown")::run).getMessage();
-    assertMentions(report, "--forbid", "cannot drop", "FAILED");
+    assertMentions(report.lines().findFirst().orElseThrow(), "forbid");
+    assertMentions(report, "cannot drop", "FAILED");
     assertFalse(report.contains("kafka-clients"), report);
   }
 
