@@ -9,10 +9,13 @@ import (
 	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/readback"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/compare/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trace"
+	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
+	"github.com/fencepostmq/fencepost/internal/testkit/savedtext"
 )
 
 // A change alters the saved run of a cell, or the flags of its sweep.
@@ -23,7 +26,55 @@ type decisionCase struct {
 	changes []change
 	outcome cell.Outcome
 	breaks  bool
-	says    string // in the cell's note, or in the text or the advice of a problem
+	says    cellCheck // it may be nil
+}
+
+// A cellCheck fails the test unless the words of a cell have a fact.
+type cellCheck func(*testing.T, *result.CellResult)
+
+// mentions wants data that any wording keeps, such as an id or a flag, in the cell's note or in the lines of a problem.
+func mentions(data string) cellCheck {
+	return func(t *testing.T, c *result.CellResult) {
+		t.Helper()
+		if said := inNote(c) + "\n" + inLines(c); !strings.Contains(said, data) {
+			t.Errorf("want %s in:\n%s", data, said)
+		}
+	}
+}
+
+func quotes(name string) cellCheck     { return mentions(phrase.Quote(name)) }
+func namesTopic(name string) cellCheck { return mentions(phrase.PlaceName(name)) }
+func namesTable(name string) cellCheck {
+	return mentions(phrase.PlaceName(compare.TableSink.Named(name)))
+}
+
+// means compares a part of a cell with its saved text. gist is what that text must mean, in any words.
+// It is in the heading of the saved text, for the person who judges a difference.
+func means(part func(*result.CellResult) string, gist string) cellCheck {
+	return func(t *testing.T, c *result.CellResult) {
+		t.Helper()
+		savedtext.Check(t, "means: "+gist, part(c))
+	}
+}
+
+func inNote(c *result.CellResult) string { return c.Note }
+
+var (
+	inLines    = ofProblems(func(p *result.Problem) string { return p.Lines("") })
+	inText     = ofProblems(func(p *result.Problem) string { return p.Text })
+	inEvidence = ofProblems(func(p *result.Problem) string { return p.Evidence })
+	inAdvice   = ofProblems(func(p *result.Problem) string { return p.Advice })
+	inDoubt    = ofProblems(func(p *result.Problem) string { return p.Doubt })
+)
+
+func ofProblems(field func(*result.Problem) string) func(*result.CellResult) string {
+	return func(c *result.CellResult) string {
+		var lines []string
+		for i := range c.Problems {
+			lines = append(lines, field(&c.Problems[i]))
+		}
+		return strings.Join(slices.Compact(lines), "\n")
+	}
 }
 
 // checkDecisions judges the last run of a saved sweep, once for each case.
@@ -35,13 +86,12 @@ func checkDecisions(t *testing.T, saved recordedSweep, cases map[string]decision
 				change(program, runs[len(runs)-1])
 			}
 			cells := judge(t, program, runs).Cells
-			got := cells[len(cells)-1]
-			said := got.Note
-			for _, p := range got.Problems {
-				said += "\n" + p.Lines("")
+			got := &cells[len(cells)-1]
+			if got.Outcome != c.outcome || got.Breaks != c.breaks {
+				t.Errorf("got %s with breaks=%v, want %s with breaks=%v: %s\n%s", got.Outcome, got.Breaks, c.outcome, c.breaks, got.Note, inLines(got))
 			}
-			if got.Outcome != c.outcome || got.Breaks != c.breaks || !strings.Contains(said, c.says) {
-				t.Errorf("got %s with breaks=%v, want %s with breaks=%v and %q:%s", got.Outcome, got.Breaks, c.outcome, c.breaks, c.says, said)
+			if c.says != nil {
+				c.says(t, got)
 			}
 		})
 	}
@@ -116,31 +166,31 @@ func TestDecisionsOfService(t *testing.T) {
 	missesInput := func(_ *spec.Spec, r *recording.Recording) { r.MissedInput = true }
 	fails := func(_ *spec.Spec, r *recording.Recording) { r.Error = "--effects has failed" }
 	checkDecisions(t, recordedSweep{design: "relay", bug: "logs-errors"}, map[string]decisionCase{
-		"a committed record without an output":        {nil, cell.Lost, true, `orders "o-01" (line 1)`},
-		"all outputs":                                 {[]change{catchesUp}, cell.ExactlyOnce, false, ""},
-		"all outputs, and no fault":                   {[]change{catchesUp, missesFault}, cell.NotReached, false, ""},
-		"a run that was abandoned":                    {[]change{ends(recording.Abandoned)}, cell.NotReached, false, ""},
-		"a fault that has hit only a timer's record":  {[]change{catchesUp, missesInput}, cell.NotReached, false, "turn its timer off"},
-		"such a fault, and a loss":                    {[]change{missesInput}, cell.Lost, true, `orders "o-01"`},
-		"an error of the sweep":                       {[]change{fails}, cell.CouldNotRun, true, "--effects has failed"},
-		"an output twice":                             {[]change{catchesUp, catchesUp}, cell.Duplicated, true, `orders "o-01"`},
-		"an output twice, in a run that hangs":        {[]change{catchesUp, catchesUp, ends(recording.TimedOut)}, cell.Duplicated, true, "did not finish"},
-		"a loss, in a run that hangs":                 {[]change{ends(recording.TimedOut)}, cell.Lost, true, "did not finish"},
-		"an uncommitted record, in a run that hangs":  {[]change{commitsUpTo(0), ends(recording.TimedOut)}, cell.Hung, true, "raise --timeout"},
-		"a run that hangs at an error":                {[]change{catchesUp, keepsFailing, ends(recording.TimedOut)}, cell.Hung, true, "NOT_ENOUGH_REPLICAS"},
-		"an open transaction hides outputs":           {[]change{hidesOutputs, ends(recording.TimedOut)}, cell.Hung, true, "an open transaction hides"},
-		"a program that keeps exiting":                {[]change{catchesUp, ends(recording.Crashing)}, cell.ProgramFailed, true, "without any work"},
-		"a program that stops before the end":         {[]change{catchesUp, ends(recording.Stuck)}, cell.Stalled, true, "stopped before the end"},
-		"all outputs, but only after a restart":       {[]change{catchesUp, stalls}, cell.Stalled, false, "let the program exit after a fatal error"},
-		"a stall at an error":                         {[]change{catchesUp, stalls, keepsFailing}, cell.Stalled, false, "NOT_ENOUGH_REPLICAS"},
-		"a silence after a loss is no stall":          {[]change{stalls}, cell.Lost, true, "a silence of 10s, a restart"},
-		"the last record waits for a full batch":      {[]change{catchesUp, drops("invoices", "o-06"), commitsUpTo(5)}, cell.Undecided, false, "only full batches"},
-		"a lease that could not be ended":             {[]change{commitsUpTo(0), keepsLease}, cell.Undecided, false, "outbox.locked_until"},
-		"a loss, and a lease that could not be ended": {[]change{keepsLease}, cell.Lost, true, "if the program writes it later than that"},
-		"a dead letter with the value":                {[]change{writes("failures", order)}, cell.Moved, false, `"failures"`},
-		"a dead letter with the id":                   {[]change{writes("orders.dlq", "o-01")}, cell.Moved, false, `"orders.dlq"`},
-		"a log with the id":                           {[]change{writes("audit", "o-01")}, cell.Undecided, false, "--given-up audit"},
-		"a topic that --given-up names":               {[]change{writes("audit", "o-01"), givenUp("audit")}, cell.GivenUp, false, "records that it is given up"},
+		"a committed record without an output":        {nil, cell.Lost, true, means(inText, `orders "o-01" (line 1)`)},
+		"all outputs":                                 {[]change{catchesUp}, cell.ExactlyOnce, false, nil},
+		"all outputs, and no fault":                   {[]change{catchesUp, missesFault}, cell.NotReached, false, nil},
+		"a run that was abandoned":                    {[]change{ends(recording.Abandoned)}, cell.NotReached, false, nil},
+		"a fault that has hit only a timer's record":  {[]change{catchesUp, missesInput}, cell.NotReached, false, means(inNote, "turn its timer off")},
+		"such a fault, and a loss":                    {[]change{missesInput}, cell.Lost, true, quotes("o-01")},
+		"an error of the sweep":                       {[]change{fails}, cell.CouldNotRun, true, mentions("--effects has failed")},
+		"an output twice":                             {[]change{catchesUp, catchesUp}, cell.Duplicated, true, quotes("o-01")},
+		"an output twice, in a run that hangs":        {[]change{catchesUp, catchesUp, ends(recording.TimedOut)}, cell.Duplicated, true, means(inText, "did not finish")},
+		"a loss, in a run that hangs":                 {[]change{ends(recording.TimedOut)}, cell.Lost, true, means(inText, "did not finish")},
+		"an uncommitted record, in a run that hangs":  {[]change{commitsUpTo(0), ends(recording.TimedOut)}, cell.Hung, true, mentions("--timeout")},
+		"a run that hangs at an error":                {[]change{catchesUp, keepsFailing, ends(recording.TimedOut)}, cell.Hung, true, mentions("NOT_ENOUGH_REPLICAS")},
+		"an open transaction hides outputs":           {[]change{hidesOutputs, ends(recording.TimedOut)}, cell.Hung, true, means(inText, "an open transaction hides")},
+		"a program that keeps exiting":                {[]change{catchesUp, ends(recording.Crashing)}, cell.ProgramFailed, true, means(inText, "without any work")},
+		"a program that stops before the end":         {[]change{catchesUp, ends(recording.Stuck)}, cell.Stalled, true, means(inText, "stopped before the end")},
+		"all outputs, but only after a restart":       {[]change{catchesUp, stalls}, cell.Stalled, false, means(inAdvice, "let the program exit after a fatal error")},
+		"a stall at an error":                         {[]change{catchesUp, stalls, keepsFailing}, cell.Stalled, false, mentions("NOT_ENOUGH_REPLICAS")},
+		"a silence after a loss is no stall":          {[]change{stalls}, cell.Lost, true, means(inEvidence, "a silence of 10s, a restart")},
+		"the last record waits for a full batch":      {[]change{catchesUp, drops("invoices", "o-06"), commitsUpTo(5)}, cell.Undecided, false, means(inAdvice, "only full batches")},
+		"a lease that could not be ended":             {[]change{commitsUpTo(0), keepsLease}, cell.Undecided, false, mentions("outbox.locked_until")},
+		"a loss, and a lease that could not be ended": {[]change{keepsLease}, cell.Lost, true, means(inEvidence, "if the program writes it later than that")},
+		"a dead letter with the value":                {[]change{writes("failures", order)}, cell.Moved, false, quotes("failures")},
+		"a dead letter with the id":                   {[]change{writes("orders.dlq", "o-01")}, cell.Moved, false, quotes("orders.dlq")},
+		"a log with the id":                           {[]change{writes("audit", "o-01")}, cell.Undecided, false, mentions("--given-up audit")},
+		"a topic that --given-up names":               {[]change{writes("audit", "o-01"), givenUp("audit")}, cell.GivenUp, false, means(inText, "records that it is given up")},
 	})
 }
 
@@ -157,27 +207,27 @@ func TestDecisionsOfApplication(t *testing.T) {
 	overtaken := func(_ *spec.Spec, r *recording.Recording) { r.Requests.Overtaken = true }
 	forbidsRepeats := func(s *spec.Spec, _ *recording.Recording) { s.Duplicates = map[string]bool{"orders": false} }
 	checkDecisions(t, recordedSweep{design: "api-worker", bug: "books-again", requests: "orders.http"}, map[string]decisionCase{
-		"a row twice": {nil, cell.Duplicated, true, "idempotent"},
+		"a row twice": {nil, cell.Duplicated, true, means(inAdvice, "idempotent")},
 		"a row twice, as --expect allows": {
-			[]change{func(s *spec.Spec, _ *recording.Recording) { s.Duplicates = map[string]bool{"ledger": true} }}, cell.Duplicated, false, `table "ledger"`,
+			[]change{func(s *spec.Spec, _ *recording.Recording) { s.Duplicates = map[string]bool{"ledger": true} }}, cell.Duplicated, false, namesTable("ledger"),
 		},
 	})
 	checkDecisions(t, recordedSweep{design: "api", requests: "orders.http"}, map[string]decisionCase{
-		"an event twice":                     {nil, cell.ExactlyOnce, false, ""},
-		"an event twice, which is forbidden": {[]change{forbidsRepeats}, cell.Duplicated, true, `topic "orders"`},
-		"a missing event":                    {[]change{losesEvent}, cell.Lost, true, `not in topic "orders"`},
-		"a missing row":                      {[]change{drops(orders, "o-03")}, cell.Lost, true, `not in table "orders"`},
-		"an event of no request":             {[]change{writes("orders", `{"ref": "x-99"}`)}, cell.Unexpected, true, `topic "orders"`},
-		"a wrong amount":                     {[]change{updates("orders", "o-02", "cents", "1660")}, cell.WrongValue, true, "1660"},
-		"a wrong amount after late work":     {[]change{updates("orders", "o-03", "cents", "7"), overtaken}, cell.Undecided, false, "after those of later requests"},
-		"an event that a restart brings":     {[]change{healsAtRestart, losesEvent}, cell.Stalled, false, "only after a restart"},
-		"a missing event under a lease":      {[]change{losesEvent, keepsLease}, cell.Undecided, false, "outbox.locked_until"},
-		"a status that says failed":          {[]change{losesEvent, updates("orders", "o-02", "status", "FAILED")}, cell.GivenUp, false, `"FAILED"`},
-		"a status that no write has set":     {[]change{losesEvent, updates("orders", "o-02", "status", "VOID")}, cell.Lost, true, `not in topic "orders"`},
-		"a status that --given-up names":     {[]change{losesEvent, updates("orders", "o-02", "status", "VOID"), givenUp("VOID")}, cell.GivenUp, false, `"VOID"`},
-		"a dead letter":                      {[]change{losesEvent, writes("orders.dlq", `{"ref": "o-02", "cents": 830}`)}, cell.Moved, false, `"orders.dlq"`},
-		"a run that hangs":                   {[]change{ends(recording.TimedOut)}, cell.Hung, true, "did not finish"},
-		"a run that was abandoned":           {[]change{ends(recording.Abandoned)}, cell.NotReached, false, ""},
+		"an event twice":                     {nil, cell.ExactlyOnce, false, nil},
+		"an event twice, which is forbidden": {[]change{forbidsRepeats}, cell.Duplicated, true, namesTopic("orders")},
+		"a missing event":                    {[]change{losesEvent}, cell.Lost, true, namesTopic("orders")},
+		"a missing row":                      {[]change{drops(orders, "o-03")}, cell.Lost, true, namesTable("orders")},
+		"an event of no request":             {[]change{writes("orders", `{"ref": "x-99"}`)}, cell.Unexpected, true, namesTopic("orders")},
+		"a wrong amount":                     {[]change{updates("orders", "o-02", "cents", "1660")}, cell.WrongValue, true, mentions("1660")},
+		"a wrong amount after late work":     {[]change{updates("orders", "o-03", "cents", "7"), overtaken}, cell.Undecided, false, means(inText, "after those of later requests")},
+		"an event that a restart brings":     {[]change{healsAtRestart, losesEvent}, cell.Stalled, false, means(inText, "only after a restart")},
+		"a missing event under a lease":      {[]change{losesEvent, keepsLease}, cell.Undecided, false, mentions("outbox.locked_until")},
+		"a status that says failed":          {[]change{losesEvent, updates("orders", "o-02", "status", "FAILED")}, cell.GivenUp, false, quotes("FAILED")},
+		"a status that no write has set":     {[]change{losesEvent, updates("orders", "o-02", "status", "VOID")}, cell.Lost, true, namesTopic("orders")},
+		"a status that --given-up names":     {[]change{losesEvent, updates("orders", "o-02", "status", "VOID"), givenUp("VOID")}, cell.GivenUp, false, quotes("VOID")},
+		"a dead letter":                      {[]change{losesEvent, writes("orders.dlq", `{"ref": "o-02", "cents": 830}`)}, cell.Moved, false, quotes("orders.dlq")},
+		"a run that hangs":                   {[]change{ends(recording.TimedOut)}, cell.Hung, true, means(inText, "did not finish")},
+		"a run that was abandoned":           {[]change{ends(recording.Abandoned)}, cell.NotReached, false, nil},
 	})
 }
 
@@ -191,19 +241,19 @@ func TestDecisionsBesideUndoneRequest(t *testing.T) {
 	}
 	givesUp := fails("o-02", "FAILED")
 	checkDecisions(t, apiWithOutbox, map[string]decisionCase{
-		"another event is missing, too":      {[]change{givesUp, drops("orders", "o-03")}, cell.Lost, true, "(line 15)"},
-		"an earlier event is missing, too":   {[]change{givesUp, drops("orders", "o-01")}, cell.Lost, true, "(line 3)"},
-		"two requests are given up":          {[]change{givesUp, fails("o-03", "REJECTED")}, cell.GivenUp, false, `(line 15) got 201, and`},
-		"another request has a wrong amount": {[]change{givesUp, updates("orders", "o-03", "cents", "7")}, cell.WrongValue, true, "cents"},
-		"its own amount is cleared":          {[]change{givesUp, updates("orders", "o-02", "cents", "7")}, cell.GivenUp, false, `"FAILED"`},
-		"its own amount is doubled":          {[]change{givesUp, updates("orders", "o-02", "cents", "1660")}, cell.WrongValue, true, "1660"},
-		"its row is there twice":             {[]change{repeatsRow("orders", "o-02"), moves("orders.dlq", "o-02", "830")}, cell.Duplicated, true, `table "orders"`},
-		"a dead letter, and another loss":    {[]change{moves("orders.dlq", "o-02", "830"), drops("orders", "o-03")}, cell.Lost, true, "(line 15)"},
-		"a copy in a topic of any name":      {[]change{moves("sink-2", "o-02", "830")}, cell.Moved, false, `"sink-2"`},
-		"a copy in a table that is unused":   {[]change{moves(compare.TableSink.Named("jobs"), "o-02", "830")}, cell.Moved, false, `table "jobs"`},
-		"a row without its id in that table": {[]change{drops("orders", "o-02"), writes(compare.TableSink.Named("jobs"), "timeout")}, cell.Lost, true, `topic "orders"`},
-		"a record without its id":            {[]change{drops("orders", "o-02"), writes("sink-2", "timeout")}, cell.Undecided, false, `"sink-2"`},
-		"a word of failure in an amount":     {[]change{drops("orders", "o-02"), updates("orders", "o-02", "ref", "see the error log of o-02")}, cell.Lost, true, `topic "orders"`},
+		"another event is missing, too":      {[]change{givesUp, drops("orders", "o-03")}, cell.Lost, true, means(inText, "the request of line 15 is lost")},
+		"an earlier event is missing, too":   {[]change{givesUp, drops("orders", "o-01")}, cell.Lost, true, means(inText, "the request of line 3 is lost")},
+		"two requests are given up":          {[]change{givesUp, fails("o-03", "REJECTED")}, cell.GivenUp, false, means(inText, "the request of line 15 is given up, too")},
+		"another request has a wrong amount": {[]change{givesUp, updates("orders", "o-03", "cents", "7")}, cell.WrongValue, true, mentions("cents")},
+		"its own amount is cleared":          {[]change{givesUp, updates("orders", "o-02", "cents", "7")}, cell.GivenUp, false, quotes("FAILED")},
+		"its own amount is doubled":          {[]change{givesUp, updates("orders", "o-02", "cents", "1660")}, cell.WrongValue, true, mentions("1660")},
+		"its row is there twice":             {[]change{repeatsRow("orders", "o-02"), moves("orders.dlq", "o-02", "830")}, cell.Duplicated, true, namesTable("orders")},
+		"a dead letter, and another loss":    {[]change{moves("orders.dlq", "o-02", "830"), drops("orders", "o-03")}, cell.Lost, true, means(inText, "the request of line 15 is lost")},
+		"a copy in a topic of any name":      {[]change{moves("sink-2", "o-02", "830")}, cell.Moved, false, quotes("sink-2")},
+		"a copy in a table that is unused":   {[]change{moves(compare.TableSink.Named("jobs"), "o-02", "830")}, cell.Moved, false, namesTable("jobs")},
+		"a row without its id in that table": {[]change{drops("orders", "o-02"), writes(compare.TableSink.Named("jobs"), "timeout")}, cell.Lost, true, namesTopic("orders")},
+		"a record without its id":            {[]change{drops("orders", "o-02"), writes("sink-2", "timeout")}, cell.Undecided, false, quotes("sink-2")},
+		"a word of failure in an amount":     {[]change{drops("orders", "o-02"), updates("orders", "o-02", "ref", "see the error log of o-02")}, cell.Lost, true, namesTopic("orders")},
 	})
 }
 
@@ -241,11 +291,11 @@ func TestDecisionsAboutRetryTopic(t *testing.T) {
 	ledger := compare.TableSink.Named("ledger")
 	meetsNoError := func(_ *spec.Spec, r *recording.Recording) { r.FailedCalls, r.Events = nil, nil }
 	checkDecisions(t, recordedSweep{design: "sql-defers", schema: billing}, map[string]decisionCase{
-		"a retry after an error":        {nil, cell.ExactlyOnce, false, ""},
-		"a retry without an error":      {[]change{meetsNoError}, cell.Unexpected, true, `"later"`},
-		"a retry that books nothing":    {[]change{drops(ledger, "o-02"), drops(compare.TableSink.Named("inbox"), "o-02")}, cell.Lost, true, `not expected  orders "o-02"`},
-		"a record twice in that topic":  {[]change{writes("later", `{"id":"o-03","customer":"ana","cents":3}`)}, cell.Duplicated, true, `"o-03"`},
-		"a missing record of the topic": {[]change{drops("later", "o-03")}, cell.Lost, true, `"o-03"`},
+		"a retry after an error":        {nil, cell.ExactlyOnce, false, nil},
+		"a retry without an error":      {[]change{meetsNoError}, cell.Unexpected, true, quotes("later")},
+		"a retry that books nothing":    {[]change{drops(ledger, "o-02"), drops(compare.TableSink.Named("inbox"), "o-02")}, cell.Lost, true, means(inLines, `the retry of o-02 is not expected`)},
+		"a record twice in that topic":  {[]change{writes("later", `{"id":"o-03","customer":"ana","cents":3}`)}, cell.Duplicated, true, quotes("o-03")},
+		"a missing record of the topic": {[]change{drops("later", "o-03")}, cell.Lost, true, quotes("o-03")},
 	})
 }
 
@@ -263,10 +313,10 @@ func TestDecisionsAboutStatuses(t *testing.T) {
 		}
 	}
 	checkDecisions(t, recordedSweep{design: "charges-or-fails", schema: "api.sql", with: paysAtStub}, map[string]decisionCase{
-		"a word for a failure":         {nil, cell.GivenUp, false, `"FAILED"`},
-		"another word":                 {[]change{hasStatus("VOID")}, cell.Undecided, false, "--given-up VOID"},
-		"a word that --given-up names": {[]change{hasStatus("VOID"), givenUp("VOID")}, cell.GivenUp, false, `"VOID"`},
-		"a text that is no status":     {[]change{hasStatus("failed at attempt 3 of 5, see the log")}, cell.Lost, true, "POST /charges"},
+		"a word for a failure":         {nil, cell.GivenUp, false, quotes("FAILED")},
+		"another word":                 {[]change{hasStatus("VOID")}, cell.Undecided, false, mentions("--given-up VOID")},
+		"a word that --given-up names": {[]change{hasStatus("VOID"), givenUp("VOID")}, cell.GivenUp, false, quotes("VOID")},
+		"a text that is no status":     {[]change{hasStatus("failed at attempt 3 of 5, see the log")}, cell.Lost, true, mentions("POST /charges")},
 	})
 }
 
@@ -275,14 +325,12 @@ func TestDecisionsAtBadRecord(t *testing.T) {
 	exits := func(restarts, code int) change {
 		return func(_ *spec.Spec, r *recording.Recording) { r.Restarts, r.ExitCode = restarts, code }
 	}
-	for want, change := range map[string]change{
-		"a record without a value blocks its partition: the program exits with code 1 again and again": exits(3, 1),
-		"a record without a value blocks its partition":                                                exits(1, 0),
+	for gist, change := range map[string]change{
+		"a block, with the exit code 1": exits(3, 1),
+		"a block, without an exit":      exits(1, 0),
 	} {
 		program, runs := (&recordedSweep{design: "loader", schema: loader}).load(t)
 		change(program, runs[len(runs)-1])
-		if c := judge(t, program, runs).Cells[0]; c.Problems[0].Text != want {
-			t.Errorf("got %q, want %q", c.Problems[0].Text, want)
-		}
+		means(inText, gist)(t, &judge(t, program, runs).Cells[0])
 	}
 }

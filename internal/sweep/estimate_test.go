@@ -1,16 +1,15 @@
 package sweep
 
 import (
-	"strings"
 	"testing"
 	"time"
+
+	"github.com/fencepostmq/fencepost/internal/testkit/savedtext"
 )
 
 func TestAdviceForLongSweep(t *testing.T) {
-	for records, want := range map[int]string{24: "--quick", 2000: "an input of fewer records"} {
+	for records, gist := range map[int]string{24: "--quick comes first", 2000: "an input of fewer records comes first"} {
 		f := &forecast{began: time.Now(), records: records}
-		if _, got, _ := strings.Cut(f.adviceFor(&Options{}, time.Hour), "; "); !strings.HasPrefix(got, want) {
-			t.Errorf("%d records: got %q, want %q first", records, got, want)
-		}
+		savedtext.Check(t, "means: "+gist, f.adviceFor(&Options{}, 50*time.Minute+10*time.Second))
 	}
 }

@@ -2,33 +2,30 @@ package sweep_test
 
 import (
 	"slices"
-	"strings"
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge/cause"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
+	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
+	"github.com/fencepostmq/fencepost/internal/testkit/savedtext"
 	"github.com/fencepostmq/fencepost/kafkatest"
 )
 
 var (
-	keepsWindow = recordedSweep{design: "window", schema: "schema.sql", only: []string{"offset_commit/after/kill/first", "fetch/after/pause"}, want: []string{
-		`wrong value: committed while the work for table "accounts" was only in memory`,
-	}}
-	marksByHash = recordedSweep{design: "hashes", schema: "schema.sql", only: []string{"DATABASE_URL/after/kill/1"}, want: []string{
-		`wrong value: not applied to table "accounts", because the next attempt skipped that work once "INSERT INTO inbox" was stored`,
-	}, says: []string{"in which that record came alone"}}
-	remembers = recordedSweep{
+	keepsWindow = recordedSweep{design: "window", schema: "schema.sql", only: []string{"offset_commit/after/kill/first", "fetch/after/pause"}, want: []string{"wrong value: forgets-state in accounts"}}
+	marksByHash = recordedSweep{design: "hashes", schema: "schema.sql", only: []string{"DATABASE_URL/after/kill/1"}, want: []string{"wrong value: marks-before-work in accounts"}, bugs: mistakes{cause.MarksBeforeWork}}
+	remembers   = recordedSweep{
 		design: "remembers", only: []string{"join"}, input: "orders-12.jsonl", broker: []kafkatest.Option{kafkatest.Topic("orders", 2)}, with: func(p *spec.Program) { p.InputKey = "id" },
-		want: []string{`duplicated: written to "invoices" again, because the input was read again although it was committed`},
+		want: []string{"duplicated: keeps-position in invoices"},
 	}
 )
 
 func TestCausesFromEvidence(t *testing.T) {
 	checkSweeps(t, []recordedSweep{
 		keepsWindow, marksByHash,
-		{design: "statuses", schema: "schema.sql", only: []string{"produce/before/fatal/first"}, want: []string{`lost: not in "invoices", and committed after a write had failed`}},
+		{design: "statuses", schema: "schema.sql", only: []string{"produce/before/fatal/first"}, want: []string{"lost: commits-past-failure in invoices"}},
 		remembers,
 	})
 }
@@ -47,6 +44,15 @@ func TestCommitThatGoesBack(t *testing.T) {
 	}
 }
 
+// checkUnexplained fails the test if a finding has the cause or the evidence that only a further run can show.
+func checkUnexplained(t *testing.T, s recordedSweep, f *result.Finding) {
+	t.Helper()
+	if f.Mistake == cause.ForgetsState {
+		t.Errorf("%s: no run shows %q", s.name(), f.Cause)
+	}
+	savedtext.Check(t, s.name()+" means: no word of a run in which the record came alone", f.Evidence)
+}
+
 // TestExperimentsOnlyExplain judges two sweeps with their further runs, and without.
 func TestExperimentsOnlyExplain(t *testing.T) {
 	for _, s := range []recordedSweep{keepsWindow, marksByHash} {
@@ -58,9 +64,7 @@ func TestExperimentsOnlyExplain(t *testing.T) {
 				t.Errorf("%s is %s, and %s without the further runs", c.Name(), c.Outcome, other.Outcome)
 			}
 		}
-		if without.Findings[0].Mistake == cause.ForgetsState || strings.Contains(without.Findings[0].Evidence, "came alone") {
-			t.Errorf("%s: no run shows %q", s.name(), without.Findings[0].Cause)
-		}
+		checkUnexplained(t, s, &without.Findings[0])
 	}
 }
 
@@ -71,15 +75,13 @@ func TestExperimentWithoutDamage(t *testing.T) {
 		for _, r := range experimentsOf(runs) {
 			r.Outputs = runs[0].Outputs
 		}
-		if f := judge(t, program, runs).Findings[0]; f.Mistake == cause.ForgetsState || strings.Contains(f.Evidence, "came alone") {
-			t.Errorf("%s: %s; %s", s.name(), f.Cause, f.Evidence)
-		}
+		checkUnexplained(t, s, &judge(t, program, runs).Findings[0])
 	}
 }
 
 // TestRestartWithoutMemory has programs that a restart damages even while they are idle.
 func TestRestartWithoutMemory(t *testing.T) {
-	replays := recordedSweep{design: "replays", schema: "inventory.sql", only: []string{"DATABASE_URL/before/cut/3"}, outcome: cell.WrongValue, says: []string{"has read old records again"}}
+	replays := recordedSweep{design: "replays", schema: "inventory.sql", only: []string{"DATABASE_URL/before/cut/3"}, outcome: cell.WrongValue, bugs: mistakes{cause.RepeatsWork}}
 	releases := recordedSweep{design: "releases-at-start", schema: "inventory.sql", only: []string{"offset_commit/after/kill/first"}, outcome: cell.WrongValue}
 	t.Run("saved", func(t *testing.T) { checkSweeps(t, []recordedSweep{replays, releases}) })
 	for mistake, s := range map[cause.Mistake]recordedSweep{cause.RepeatsWork: replays, "": releases} {

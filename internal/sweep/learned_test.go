@@ -16,6 +16,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trace"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
+	"github.com/fencepostmq/fencepost/internal/testkit/savedtext"
 )
 
 // This file checks what a sweep learns from saved runs without faults.
@@ -84,13 +85,12 @@ func TestProfileOfWorker(t *testing.T) {
 }
 
 func TestOutputsOfEachRecord(t *testing.T) {
-	for want, saved := range map[string]recordedSweep{
+	for gist, saved := range map[string]recordedSweep{
 		`1 output for each record in "invoices"`: relayThatLogs,
 		`1 output for 4 of 6 records`:            {design: "ledger", bug: "filters-and-commits-first", effects: true},
 	} {
-		if b, _ := saved.learn(t); !strings.HasPrefix(b.Outputs[0], want) {
-			t.Errorf("got %q, want %q", b.Outputs, want)
-		}
+		b, _ := saved.learn(t)
+		savedtext.Check(t, "means: "+gist, b.Outputs[0])
 	}
 }
 

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -14,12 +14,14 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/compare/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency/access"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trace"
 	"github.com/fencepostmq/fencepost/internal/sweep/program/logs"
 	"github.com/fencepostmq/fencepost/internal/sweep/program/pace"
+	"github.com/fencepostmq/fencepost/internal/testkit/savedtext"
 )
 
 // specOfFiles returns a service with one input file for each TOPIC=LINE, whose only record is that line.
@@ -64,23 +66,26 @@ func rowOf(cells string) []compare.Record {
 	return []compare.Record{row}
 }
 
-// wantUntestedPart checks the untested parts of a pass that have some words. want is a part of the only one with its remedy, or "" for none.
-func wantUntestedPart(t *testing.T, s *spec.Spec, x, y *recording.Recording, words, want string) {
+// wantUntestedPart is checkUntested for the parts of a pass that name some data, or whose remedy does.
+func wantUntestedPart(t *testing.T, s *spec.Spec, x, y *recording.Recording, data, gist string) {
 	t.Helper()
 	b, err := baseline.Calibrate(s, spec.Service, x, y)
 	if err != nil {
 		t.Fatal(err)
 	}
 	r := sweep.ResultOf(b, nil)
-	var got []string
-	for _, part := range lists.Filter(r.Untested, func(part string) bool { return strings.Contains(part, words) }) {
-		got = append(got, part+"; "+r.Remedies[part])
+	if !r.Passed() {
+		t.Errorf("the sweep is %s", r.State())
 	}
-	isRight := len(got) == 0 && want == "" || len(got) == 1 && want != "" && strings.Contains(got[0], want)
-	if !isRight || !r.Passed() {
-		t.Errorf("got %q, pass: %t; want a pass with %q", got, r.Passed(), want)
+	r.Untested = lists.Filter(r.Untested, func(part string) bool { return strings.Contains(part+r.Remedies[part], data) })
+	for i, part := range r.Untested { // the path of an input file differs in each run
+		r.Untested[i] = inTempDir.ReplaceAllString(part, "$1")
+		r.Remedies[r.Untested[i]] = r.Remedies[part]
 	}
+	checkUntested(t, "", r, gist)
 }
+
+var inTempDir = regexp.MustCompile(`\S*[/\\](\d\.jsonl)`)
 
 func TestUncomparedTable(t *testing.T) {
 	const before = "id=o-17 cents=400 status=NEW seen=1970-01-01T00:00:01Z last_error=none"
@@ -110,7 +115,7 @@ func TestUncomparedTable(t *testing.T) {
 				r.Survey.WrittenTables, r.Survey.Criteria.Ignore = []string{orders}, c.ignore
 				return r
 			}
-			wantUntestedPart(t, s, run(c.x), run(c.y), "is compared", c.want)
+			wantUntestedPart(t, s, run(c.x), run(c.y), phrase.PlaceName(orders), c.want)
 		})
 	}
 }
@@ -185,7 +190,7 @@ func TestIdleFile(t *testing.T) {
 				}
 				return r
 			}
-			wantUntestedPart(t, s, run(c.acts), run(cmp.Or(c.otherActs, c.acts)), "change no row", c.want)
+			wantUntestedPart(t, s, run(c.acts), run(cmp.Or(c.otherActs, c.acts)), ".jsonl", c.want)
 		})
 	}
 }
@@ -211,7 +216,7 @@ func TestLoggedUnknownTopic(t *testing.T) {
 				r.Log.Entries, r.Trace.HadUnknown = []logs.Entry{{Text: entry}}, c.hadUnknown
 				return r
 			}
-			wantUntestedPart(t, s, run(c.x), run(c.y), "does not exist", c.want)
+			wantUntestedPart(t, s, run(c.x), run(c.y), "--topic NAME", c.want)
 		})
 	}
 }
@@ -234,7 +239,6 @@ func TestIDsOfTwoSorts(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if want := `no output names orders "u-16" (line 5)`; !slices.Contains(b.Outputs, want) {
-		t.Errorf("got %q, want %s", b.Outputs, want)
-	}
+	named := lists.Filter(b.Outputs, func(line string) bool { return regexp.MustCompile(`[cu]-1\d`).MatchString(line) })
+	savedtext.Check(t, "means: no output names u-16", strings.Join(named, "\n"))
 }

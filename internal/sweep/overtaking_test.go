@@ -6,11 +6,12 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trace"
+	"github.com/fencepostmq/fencepost/internal/testkit/savedtext"
 )
 
 // TestEventsWithDifferentKeys lets the worker of a saved application read a further partition, which has no record.
 func TestEventsWithDifferentKeys(t *testing.T) {
-	for partition, want := range []string{"keep their order only while it has one partition", "OfPartition:true IsByChance:true"} {
+	for partition, hasLag := range []bool{false, true} {
 		program, runs := (&recordedSweep{
 			design: "read-model-api", requests: "amounts.http", schema: model, processes: list{"api=read-model-api", "worker=read-model commits-first"},
 		}).load(t)
@@ -22,8 +23,15 @@ func TestEventsWithDifferentKeys(t *testing.T) {
 			}
 		}
 		profile := calibrate(t, program, runs).Profile
-		if got := fmt.Sprintf("%+v %+v", profile.UntriedLags, profile.Lags); !strings.Contains(got, want) {
-			t.Errorf("with partition %d: got %s, want %q", partition, got, want)
+		if got := fmt.Sprintf("%+v", profile.Lags); strings.Contains(got, "OfPartition:true IsByChance:true") != hasLag {
+			t.Errorf("with partition %d: got the lags %s", partition, got)
+		}
+		if !hasLag {
+			var reasons []string
+			for _, u := range profile.UntriedLags {
+				reasons = append(reasons, u.Why)
+			}
+			savedtext.Check(t, "means: the events keep their order only while the topic has one partition", strings.Join(reasons, "\n"))
 		}
 	}
 }

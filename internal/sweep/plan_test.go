@@ -161,7 +161,6 @@ func TestGentleCells(t *testing.T) {
 
 func TestHiddenCalls(t *testing.T) {
 	const why = "compression hides the calls: turn it off"
-	want := trial.Untried{What: "faults at DB", Why: why}
 	for name, profile := range map[string]trial.Profile{
 		"a service":              {Workload: ended.Workload{Commits: 1}, Records: 1, Calls: []trial.Calls{{Dependency: "DB", Obstacle: why}}},
 		"one call that is plain": {Records: 1, Calls: []trial.Calls{{Dependency: "DB", Obstacle: why, Points: []dependency.Point{{Shape: "find"}}}}},
@@ -169,8 +168,8 @@ func TestHiddenCalls(t *testing.T) {
 	} {
 		b := &baseline.Baseline{Spec: &spec.Spec{}, Program: spec.Service, Profile: profile}
 		_, left := new(Options).allTrials(b)
-		if got := slices.DeleteFunc(left, func(u trial.Untried) bool { return u.What != want.What }); !slices.Equal(got, []trial.Untried{want}) {
-			t.Errorf("%s: not tried are %v, want %v", name, got, want)
+		if got := slices.DeleteFunc(left, func(u trial.Untried) bool { return !strings.Contains(u.What, "DB") }); len(got) != 1 || got[0] != (trial.Untried{What: got[0].What, Why: why}) {
+			t.Errorf("%s: not tried are %v, want one entry with the obstacle", name, got)
 		}
 		o := Options{Selection: Selection{Only: []string{"DB/after/kill/*"}}}
 		if _, _, err := o.plan(b); err == nil || !strings.Contains(err.Error(), why) || strings.Contains(err.Error(), "--dependency") {

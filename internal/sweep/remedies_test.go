@@ -16,6 +16,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
+	"github.com/fencepostmq/fencepost/internal/testkit/savedtext"
 )
 
 // advisedFlag matches advice to add a flag, unless the advice has a value for it.
@@ -61,8 +62,10 @@ func isSet(p spec.Program, name string) bool {
 func TestNoWriteToHold(t *testing.T) {
 	for dependency, want := range map[string]string{"DB": "", spec.RegistryVariable: "--dependency"} {
 		profile := trial.Profile{Calls: []trial.Calls{{Dependency: dependency}}}
-		if got := profile.WhyNoHold("a slow write")[0]; got.Flag != want || strings.Contains(got.Why, "no proxy") != (want != "") {
+		got := profile.WhyNoHold("a slow write")[0]
+		if got.Flag != want {
 			t.Errorf("with %s: %+v, want the flag %q", dependency, got, want)
 		}
+		savedtext.Check(t, dependency, got.Why) // only with the registry may it say that the program has no proxy
 	}
 }

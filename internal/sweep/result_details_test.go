@@ -12,6 +12,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trace"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
+	"github.com/fencepostmq/fencepost/internal/testkit/savedtext"
 )
 
 // This file checks the parts of a result that the text of a saved report does not show.
@@ -49,6 +50,18 @@ func TestUndecidedCellsAreCounted(t *testing.T) {
 	}
 }
 
+// checkUntested wants one untested part, and saves it with its remedy. gist is what it must mean, or "" if there must be none.
+func checkUntested(t *testing.T, label string, r *result.Result, gist string) {
+	t.Helper()
+	switch {
+	case gist == "" && len(r.Untested) == 0:
+	case gist == "" || len(r.Untested) != 1:
+		t.Errorf("%s: untested are %q, want %q", label, r.Untested, gist)
+	default:
+		savedtext.Check(t, label+" means: "+gist, r.Untested[0]+"\n"+r.Remedies[r.Untested[0]])
+	}
+}
+
 func TestUntested(t *testing.T) {
 	type edit = func(*baseline.Baseline, *recording.Recording)
 	staysEmpty := func(b *baseline.Baseline, _ *recording.Recording) { b.Survey.Unused = []string{"refunds"} }
@@ -61,10 +74,10 @@ func TestUntested(t *testing.T) {
 	for name, c := range map[string]struct {
 		saved        recordedSweep
 		edit         edit
-		want, remedy string
+		gist, remedy string // gist is "" if no part is untested; remedy is the flag that it advises
 	}{
 		"an empty topic of a service":      {relayThatLogs, staysEmpty, `topic "refunds" got no record`, "--input refunds=FILE"},
-		"an empty topic of an application": {apiWithOutbox, staysEmpty, `topic "refunds" got no record`, "add a request that fills it"},
+		"an empty topic of an application": {apiWithOutbox, staysEmpty, `topic "refunds" got no record`, "--ignore refunds"},
 		"a topic that a cell only reads":   {relayThatLogs, cellWrites(trace.Topic{}), `topic "refunds" got no record`, "--ignore refunds"},
 		"a topic that a cell writes":       {relayThatLogs, cellWrites(trace.Topic{Starts: map[int32]int64{0: 0}}), "", ""},
 		"a topic that does not exist": {
@@ -82,7 +95,7 @@ func TestUntested(t *testing.T) {
 			relayThatLogs, func(b *baseline.Baseline, _ *recording.Recording) {
 				b.Survey.Skipped = []string{"app-changelog", "orders"}
 			},
-			`nothing that the program writes to topic "orders" is compared`, "it is also an input",
+			`nothing that the program writes to topic "orders" is compared`, "",
 		},
 		"a kind without a cell": {
 			relayThatLogs, func(b *baseline.Baseline, _ *recording.Recording) {
@@ -94,9 +107,10 @@ func TestUntested(t *testing.T) {
 		b, cells := c.saved.learn(t)
 		c.edit(b, cells[0])
 		r := sweep.ResultOf(b, cells)
-		if got := strings.Join(r.Untested, "\n"); got != c.want || !strings.Contains(r.Remedies[got], c.remedy) {
-			t.Errorf("%s: got %q with the remedy %q, want %q", name, got, r.Remedies[got], c.want)
+		if got := strings.Join(r.Untested, "\n"); !strings.Contains(r.Remedies[got], c.remedy) {
+			t.Errorf("%s: got %q with the remedy %q, want %q", name, got, r.Remedies[got], c.remedy)
 		}
+		checkUntested(t, name, r, c.gist)
 	}
 }
 
@@ -153,7 +167,7 @@ func TestHiddenLosses(t *testing.T) {
 	for name, c := range map[string]struct {
 		saved recordedSweep
 		edit  func(*baseline.Baseline)
-		want  string
+		gist  string
 	}{
 		"a record that waits for a batch": {fullBatches, hasNoSinks, `may not show in table "latest" (the program did not write the record when it came alone`},
 		"a record that is filtered out":   {readModel, hasNoSinks, ""},
@@ -164,32 +178,30 @@ func TestHiddenLosses(t *testing.T) {
 			k := &b.Profile.Kinds[0]
 			k.Steps = k.Steps[len(k.Steps)-1:]
 			k.Steps[0].Writes, k.Steps[0].InTxn = true, false
-		}, ""},
+		}, "an insert got no fault, and no loss is said to be hidden"},
 	} {
 		b, cells := c.saved.learn(t)
 		c.edit(b)
-		got := strings.Join(sweep.ResultOf(b, cells).Untested, "\n")
-		if !strings.Contains(got, c.want) || c.want == "" && strings.Contains(got, "may not show") {
-			t.Errorf("%s: got %q, want %q", name, got, c.want)
-		}
+		checkUntested(t, name, sweep.ResultOf(b, cells), c.gist)
 	}
 }
 
 func TestProcessWithoutCell(t *testing.T) {
 	b, cells := rightWorker.learn(t)
 	b.Spec.Members = append(b.Spec.Members, spec.Member{Name: "mailer"})
-	if got := sweep.ResultOf(b, cells).Untested; !slices.Equal(got, []string{"mailer got no cell"}) {
-		t.Errorf("got %q", got)
-	}
+	checkUntested(t, "", sweep.ResultOf(b, cells), "mailer got no cell")
 }
 
 func TestOrderIsNotTried(t *testing.T) {
 	for key, want := range map[string]string{"": "--input-key", "id": ""} {
 		saved := relayThatLogs
 		saved.with = func(p *spec.Program) { p.InputKey = key }
-		b, cells := saved.learn(t, func(_ *spec.Spec, r *recording.Recording) { r.Survey.Ordered = true })
-		left := sweep.ResultOf(b, cells).NotTried
-		if i := slices.IndexFunc(left, func(u trial.Untried) bool { return u.What == "order" }); i < 0 || left[i].Flag != want {
+		notTried := func(isOrdered bool) []trial.Untried {
+			return sweep.ResultOf(saved.learn(t, func(_ *spec.Spec, r *recording.Recording) { r.Survey.Ordered = isOrdered })).NotTried
+		}
+		usual, left := notTried(false), notTried(true)
+		order := usual[slices.IndexFunc(usual, func(u trial.Untried) bool { return strings.Contains(u.Flag, "--ordered") })].What
+		if i := slices.IndexFunc(left, func(u trial.Untried) bool { return u.What == order }); i < 0 || left[i].Flag != want {
 			t.Errorf("with the key %q: got %+v, want the order and the flag %q", key, left, want)
 		}
 	}

@@ -11,7 +11,7 @@ var (
 	catchesUp = recordedSweep{design: "catches-up", effects: true, only: list{"produce/before/kill/first"}, outcome: cell.ExactlyOnce}
 	staleLock = recordedSweep{
 		design: "catches-up", bug: "stale-lock", effects: true, only: catchesUp.only, outcome: cell.ProgramFailed,
-		says: list{"has 1 bug", `"o-01" (line 1): not in "invoices", but stored elsewhere`},
+		bugs: mistakes{""},
 	}
 )
 

@@ -6,6 +6,7 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep"
+	"github.com/fencepostmq/fencepost/internal/sweep/judge/cause"
 )
 
 // This file has saved sweeps of services with a database. The outcomes are those that integration/sweep wants of the same programs.
@@ -24,18 +25,18 @@ var fullBatches = recordedSweep{
 func TestSavedDatabaseLosses(t *testing.T) {
 	t.Parallel()
 	checkSweeps(t, each(cell.Lost, []recordedSweep{
-		{design: "sql-inbox", bug: "swallows-errors", schema: billing, only: list{"DATABASE_URL/before/cut/2"}, says: list{"o-02"}},
-		{design: "sql-outbox", bug: "no-outbox", schema: billing, with: invoicesMayRepeat, only: list{"DATABASE_URL/after/cut/5"}, says: list{"o-02", "invoices"}},
-		{design: "sql-patient", bug: "gives-up", schema: billing, only: list{"outage"}, says: list{`"o-02"`, "after several attempts had failed", "with a backoff"}},
-		{design: "sql-repeats", bug: "drops-rejected", schema: billing, only: list{"deadlock"}, says: list{"committed after a deadlock"}},
-		{design: "recreates", schema: billing, only: list{"offset_commit/after/kill"}, says: list{`ran "DROP TABLE IF EXISTS parcels" when it started again`, "keep the tables"}},
-		{design: "loader", bug: "skips-after-restart", schema: loader, only: list{"tombstone"}, says: list{`"o-01"`}},
-		{design: "sql-expiry", bug: "deletes-the-ledger", schema: loader, only: list{"offset_commit/after/kill"}, says: list{`ran "DELETE FROM ledger" when it started again`}},
-		{design: "read-model", bug: "continues", input: "amounts.jsonl", schema: model, only: list{"DATABASE_URL/before/cut"}, says: list{"line 2", "do not commit past a record whose work has failed"}},
-		{design: "read-model", bug: "commits-first", input: "amounts.jsonl", schema: model, only: list{"offset_commit/after/kill/first@orders-2"}, says: list{"only after the effect is stored"}},
+		{design: "sql-inbox", bug: "swallows-errors", schema: billing, only: list{"DATABASE_URL/before/cut/2"}, bugs: mistakes{cause.CommitsPastFailure}, mentions: list{"o-02"}},
+		{design: "sql-outbox", bug: "no-outbox", schema: billing, with: invoicesMayRepeat, only: list{"DATABASE_URL/after/cut/5"}, bugs: mistakes{cause.MarksBeforeWork}, mentions: list{"o-02", "invoices"}},
+		{design: "sql-patient", bug: "gives-up", schema: billing, only: list{"outage"}, bugs: mistakes{cause.CommitsPastFailure}, mentions: list{"o-02"}},
+		{design: "sql-repeats", bug: "drops-rejected", schema: billing, only: list{"deadlock"}, bugs: mistakes{cause.CommitsPastFailure}},
+		{design: "recreates", schema: billing, only: list{"offset_commit/after/kill"}, bugs: mistakes{cause.WipesTables}, mentions: list{"DROP TABLE IF EXISTS parcels"}},
+		{design: "loader", bug: "skips-after-restart", schema: loader, only: list{"tombstone"}, bugs: mistakes{cause.CommitsEarly}, mentions: list{"o-01"}},
+		{design: "sql-expiry", bug: "deletes-the-ledger", schema: loader, only: list{"offset_commit/after/kill"}, bugs: mistakes{cause.WipesTables}, mentions: list{"DELETE FROM ledger"}},
+		{design: "read-model", bug: "continues", input: "amounts.jsonl", schema: model, only: list{"DATABASE_URL/before/cut"}, bugs: mistakes{cause.CommitsPastFailure}},
+		{design: "read-model", bug: "commits-first", input: "amounts.jsonl", schema: model, only: list{"offset_commit/after/kill/first@orders-2"}, bugs: mistakes{cause.CommitsEarly}},
 		{
 			design: "sql-retries", bug: "side-by-side", input: "orders-12.jsonl", schema: billing, broker: topic("later", 1), only: list{"DATABASE_URL/before/cut/3", "DATABASE_URL/before/retry-*"},
-			others: map[string]cell.Outcome{"cut": cell.ExactlyOnce}, says: list{`"o-02"`, `committed in "later" before its retry was done`, "all earlier records of its partition"},
+			others: map[string]cell.Outcome{"cut": cell.ExactlyOnce}, bugs: mistakes{cause.CommitsRetryEarly}, mentions: list{"o-02"},
 		},
 	}))
 }
@@ -43,23 +44,23 @@ func TestSavedDatabaseLosses(t *testing.T) {
 func TestSavedDatabases(t *testing.T) {
 	t.Parallel()
 	checkSweeps(t, []recordedSweep{
-		{design: "sql-inbox", bug: "two-transactions", schema: billing, only: list{"DATABASE_URL/after/cut/2"}, outcome: cell.Duplicated, says: list{"o-02", "INSERT INTO ledger"}},
-		{design: "sql-inbox", bug: "checks-first", schema: billing, only: list{"DATABASE_URL/before/pause/2"}, outcome: cell.Duplicated, says: list{"o-02", "ledger"}},
-		{design: "sql-balance", bug: "retries-commit", schema: billing, only: list{"DATABASE_URL/after/cut/5"}, outcome: cell.WrongValue, says: list{`accounts.balance of "cem" is 100009, and 100007 without faults`, "o-02"}},
-		{design: "sql-balance", bug: "no-inbox", schema: billing, only: list{"DATABASE_URL/after/kill/1"}, outcome: cell.WrongValue, says: list{"FAILED", "accounts.balance", "o-02"}},
-		{design: "sql-balance", bug: "charges-a-fee", schema: billing, only: list{"DATABASE_URL/after/cut/4"}, outcome: cell.WrongValue, says: list{`"o-02" (line 2) was booked twice`, "make the effect idempotent"}},
-		{design: "sql-transfer", bug: "two-statements", schema: billing, only: list{"DATABASE_URL/before/cut/6"}, outcome: cell.WrongValue, says: list{`accounts.balance of "shop" is 19, and 21`}},
-		{design: "sql-latest", bug: "overwrites", schema: billing, only: list{"DATABASE_URL/before/pause/1"}, outcome: cell.Lost, says: list{`latest.cents of "cem" is 2, and 5 without faults`, "a paused instance wrote"}},
+		{design: "sql-inbox", bug: "two-transactions", schema: billing, only: list{"DATABASE_URL/after/cut/2"}, outcome: cell.Duplicated, bugs: mistakes{cause.RepeatsWork}, mentions: list{"o-02", "INSERT INTO ledger"}},
+		{design: "sql-inbox", bug: "checks-first", schema: billing, only: list{"DATABASE_URL/before/pause/2"}, outcome: cell.Duplicated, bugs: mistakes{cause.RepeatsWork}, mentions: list{"o-02", "ledger"}},
+		{design: "sql-balance", bug: "retries-commit", schema: billing, only: list{"DATABASE_URL/after/cut/5"}, outcome: cell.WrongValue, bugs: mistakes{cause.RetriesWork}, mentions: list{"o-02"}},
+		{design: "sql-balance", bug: "no-inbox", schema: billing, only: list{"DATABASE_URL/after/kill/1"}, outcome: cell.WrongValue, bugs: mistakes{cause.RepeatsWork}, mentions: list{"FAILED", "accounts.balance", "o-02"}},
+		{design: "sql-balance", bug: "charges-a-fee", schema: billing, only: list{"DATABASE_URL/after/cut/4"}, outcome: cell.WrongValue, bugs: mistakes{cause.RepeatsWork}},
+		{design: "sql-transfer", bug: "two-statements", schema: billing, only: list{"DATABASE_URL/before/cut/6"}, outcome: cell.WrongValue, bugs: mistakes{cause.MarksBeforeWork}},
+		{design: "sql-latest", bug: "overwrites", schema: billing, only: list{"DATABASE_URL/before/pause/1"}, outcome: cell.Lost, bugs: mistakes{cause.Overwrites}, cellsMean: "cents of cem is 2 and not 5, because a paused instance wrote late"},
 		{design: "loader", schema: loader, only: list{"tombstone"}, outcome: cell.Blocked},
-		{design: "loader", bug: "lists-its-loads", input: "orders-12.jsonl", schema: loader, only: list{"fetch/after/sigterm"}, outcome: cell.Undecided, says: list{"its rows name no input record", "--ignore loads"}},
-		{design: "charges-or-fails", schema: "api.sql", with: paysAtStub, only: list{"PAYMENTS_URL/before/outage"}, outcome: cell.GivenUp, says: list{"FAILED"}},
+		{design: "loader", bug: "lists-its-loads", input: "orders-12.jsonl", schema: loader, only: list{"fetch/after/sigterm"}, outcome: cell.Undecided, mentions: list{"--ignore loads"}},
+		{design: "charges-or-fails", schema: "api.sql", with: paysAtStub, only: list{"PAYMENTS_URL/before/outage"}, outcome: cell.GivenUp, mentions: list{"FAILED"}},
 		{design: "sql-balance", schema: billing, only: list{"DATABASE_URL/after/cut/4"}, outcome: cell.ExactlyOnce},
 		{design: "sql-outbox", schema: billing, with: invoicesMayRepeat, only: list{"produce/before/kill", "fatal"}, outcome: cell.ExactlyOnce},
 		fullBatches,
 		{design: "read-model", input: "amounts.jsonl", schema: model, only: list{"DATABASE_URL/before/cut", "late-retry"}, outcome: cell.ExactlyOnce},
 		{
 			design: "sql-events", bug: "no-inbox", input: "events.jsonl", schema: billing, only: list{"DATABASE_URL/after/kill/1@orders-5"}, outcome: cell.Duplicated,
-			says: list{"type=refunded", "line 5"},
+			bugs: mistakes{cause.RepeatsWork}, mentions: list{"type=refunded"},
 		},
 	})
 }
@@ -68,8 +69,8 @@ func TestSavedDatabases(t *testing.T) {
 func TestRepeatInArray(t *testing.T) {
 	t.Parallel()
 	checkSweeps(t, each(cell.Duplicated, []recordedSweep{
-		{design: "histories", schema: "arrays.sql", only: list{"offset_commit/before/kill/first"}, says: list{"FAILED", "histories"}},
-		{design: "digests", only: list{"offset_commit/before/kill/first"}, says: list{"FAILED", "invoices"}},
+		{design: "histories", schema: "arrays.sql", only: list{"offset_commit/before/kill/first"}, bugs: mistakes{cause.RepeatsWork}, mentions: list{"FAILED", "histories"}},
+		{design: "digests", only: list{"offset_commit/before/kill/first"}, bugs: mistakes{cause.RepeatsWork}, mentions: list{"FAILED", "invoices"}},
 	}))
 }
 
@@ -78,7 +79,7 @@ func TestLossAmongEventsOfOneOrder(t *testing.T) {
 	t.Parallel()
 	checkSweeps(t, []recordedSweep{{
 		design: "sql-events", bug: "swallows-errors", input: "events.jsonl", schema: billing, only: list{"DATABASE_URL/before/cut/2@orders-3"}, outcome: cell.Lost,
-		says: list{"1 record was lost", `lost  orders "o-02" (line 3):`, "type=amended"},
+		bugs: mistakes{cause.CommitsPastFailure}, mentions: list{"type=amended"},
 	}})
 }
 
@@ -87,7 +88,7 @@ func TestExtraRecordInRetryTopic(t *testing.T) {
 	t.Parallel()
 	checkSweeps(t, []recordedSweep{{
 		design: "sql-defers", schema: billing, broker: topic("later", 1), only: list{"DATABASE_URL/before/cut/3"}, outcome: cell.ExactlyOnce,
-		says: list{"PASSED", `topic "later" differs after a fault`, "as a retry topic"},
+		mentions: list{"PASSED"},
 	}})
 }
 

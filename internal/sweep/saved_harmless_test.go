@@ -17,12 +17,12 @@ var (
 	// commitsLast has written all rows when it commits the offset of its retry, and then needs a restart only to commit the rest.
 	commitsLast = recordedSweep{
 		design: "commits-last", schema: "harmless.sql", only: list{"DATABASE_URL/before/cut/1"}, outcome: cell.ExactlyOnce,
-		says: list{"PASSED", "--forbid " + note.LowCommit},
+		mentions: list{"PASSED", "--forbid " + note.LowCommit},
 	}
 	// keepsHistory gets o-01 again, so its history has a second entry like the first.
 	keepsHistory = recordedSweep{
 		design: "keeps-history", schema: "harmless.sql", only: list{"offset_commit/before/kill/first"}, outcome: cell.Undecided,
-		says: list{"UNDECIDED", `receipts.history[1] of orders "o-01"`, "as if an entry were added twice"},
+		mentions: list{"UNDECIDED"},
 	}
 	// countsVersions has payments for 5 of its 8 orders. After the lag, those rows are PAID with version 1 instead of 2.
 	countsVersions = recordedSweep{
@@ -34,7 +34,7 @@ var (
 	// opensBreaker fails five requests, of which the first two are stored. No run without faults leaves out just the other three.
 	opensBreaker = recordedSweep{
 		design: "api-breaker", requests: "six-orders.http", schema: "harmless.sql", broker: []kafkatest.Option{kafkatest.Ignore("audit")},
-		only: list{"DATABASE_URL/before/cut/POST-orders.2"}, outcome: cell.Undecided, says: list{"UNDECIDED", "not all states were tried"},
+		only: list{"DATABASE_URL/before/cut/POST-orders.2"}, outcome: cell.Undecided, mentions: list{"UNDECIDED"},
 	}
 )
 

@@ -9,9 +9,11 @@ import (
 	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	judging "github.com/fencepostmq/fencepost/internal/sweep/judge"
+	"github.com/fencepostmq/fencepost/internal/sweep/judge/cause"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trace"
+	"github.com/fencepostmq/fencepost/internal/testkit/savedtext"
 )
 
 var (
@@ -20,13 +22,13 @@ var (
 	}
 	losesCancellation = recordedSweep{
 		design: "inventory", bug: "skips-failures", input: "cancellations.jsonl", schema: "inventory.sql", only: movesCancellation.only, outcome: cell.Lost,
-		says: list{"has 1 bug", `"undo-11") is missing`},
+		bugs: mistakes{cause.CommitsPastFailure}, cellsMean: "the cancellation undo-11 is missing",
 	}
 	staysPending = recordedSweep{
-		design: "confirms-later", schema: "inventory.sql", only: list{"DATABASE_URL/before/cut/3"}, outcome: cell.Lost, says: list{"this one is stuck"},
+		design: "confirms-later", schema: "inventory.sql", only: list{"DATABASE_URL/before/cut/3"}, outcome: cell.Lost, bugs: mistakes{cause.MarksBeforeWork},
 	}
 	lastWindow = recordedSweep{
-		design: "last-window", input: "orders-12.jsonl", schema: "inventory.sql", only: list{"DATABASE_URL/*/outage"}, outcome: cell.Undecided, says: list{"set --wait"},
+		design: "last-window", input: "orders-12.jsonl", schema: "inventory.sql", only: list{"DATABASE_URL/*/outage"}, outcome: cell.Undecided, mentions: list{"--wait"},
 	}
 )
 
@@ -52,9 +54,10 @@ func TestWriteOfNoRowIsNoRepeat(t *testing.T) {
 	repeatsChangeNoRow(cellsOf(all)[0])
 	problems := judge(t, program, all).Cells[0].Problems
 	p := problems[len(problems)-1]
-	if said := p.Lines(""); p.Sink != "stock" || !p.Breaks || strings.Contains(said, "twice") || strings.Contains(said, "idempotent") {
-		t.Errorf("want a wrong stock that is not called repeated:\n%s", said)
+	if p.Sink != "stock" || !p.Breaks {
+		t.Errorf("want a wrong stock:\n%s", p.Lines(""))
 	}
+	savedtext.Check(t, "means: a wrong stock, which is not said to be booked twice, and no advice to make it idempotent", p.Lines(""))
 }
 
 func TestMissingCancellation(t *testing.T) {
@@ -63,7 +66,7 @@ func TestMissingCancellation(t *testing.T) {
 		r.Acts[slices.IndexFunc(r.Acts, isRelease)].Rows = new(0)
 	}
 	checkDecisions(t, movesCancellation, map[string]decisionCase{
-		"a dead letter excuses no other record": {changes: []change{losesAnother}, outcome: cell.WrongValue, breaks: true, says: "shelf.units"},
+		"a dead letter excuses no other record": {changes: []change{losesAnother}, outcome: cell.WrongValue, breaks: true, says: mentions("shelf.units")},
 	})
 }
 
@@ -78,8 +81,8 @@ func TestLateOutput(t *testing.T) {
 		r.Late.Outputs[windows][5].Headers[2].Value = []byte("2") // the orders in the last window of bob
 	}
 	checkDecisions(t, lastWindow, map[string]decisionCase{
-		"beside a real loss":              {changes: []change{losesEarly}, outcome: cell.WrongValue, breaks: true, says: `orders of "bob, 0" is 2, and 3`},
-		"it is too low itself":            {changes: []change{losesLate}, outcome: cell.Undecided, says: `orders of "bob, 1" is 1, and 2`},
+		"beside a real loss":              {changes: []change{losesEarly}, outcome: cell.WrongValue, breaks: true, says: means(inText, `orders of "bob, 0" is 2, and 3`)},
+		"it is too low itself":            {changes: []change{losesLate}, outcome: cell.Undecided, says: means(inText, `orders of "bob, 1" is 1, and 2`)},
 		"a loss hides no copy":            {changes: []change{repeatsFirst, losesEarly}, outcome: cell.Duplicated, breaks: true},
 		"a longer wait does not bring it": {changes: []change{neverComes}, outcome: cell.Duplicated, breaks: true},
 		"it excuses no copy":              {changes: []change{repeatsFirst}, outcome: cell.Duplicated, breaks: true},
@@ -92,7 +95,7 @@ func TestStatusOfGivingUp(t *testing.T) {
 		a.Shape, a.Applied, a.Rows, a.Txn = "update payments set status reason", true, new(1), ""
 	}
 	checkDecisions(t, staysPending, map[string]decisionCase{
-		"a statement of its own": {changes: []change{voids, updates("payments", "o-02", "status", "VOID")}, outcome: cell.Lost, breaks: true, says: "use --given-up VOID"},
+		"a statement of its own": {changes: []change{voids, updates("payments", "o-02", "status", "VOID")}, outcome: cell.Lost, breaks: true, says: mentions("--given-up VOID")},
 	})
 }
 
@@ -103,7 +106,7 @@ func TestSharedIDAfterStall(t *testing.T) {
 		return func(_ *spec.Spec, r *recording.Recording) { r.StuckBefore = record }
 	}
 	checkDecisions(t, lastWindow, map[string]decisionCase{
-		"a later record has the id": {changes: []change{lacksRows, stuckBefore(6)}, outcome: cell.Undecided, says: "stuck in an earlier file"},
+		"a later record has the id": {changes: []change{lacksRows, stuckBefore(6)}, outcome: cell.Undecided, says: means(inText, "stuck in an earlier file")},
 		"no later record has it":    {changes: []change{lacksRows, stuckBefore(11)}, outcome: cell.Lost, breaks: true},
 	})
 }

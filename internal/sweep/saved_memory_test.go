@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/judge/cause"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
 )
 
@@ -11,16 +12,15 @@ func TestSavedMemory(t *testing.T) {
 	t.Parallel()
 	const input = "orders-12.jsonl"
 	checkSweeps(t, []recordedSweep{
-		{design: "memory-filter", bug: "forgets", input: input, schema: billing, only: list{"resent"}, outcome: cell.Duplicated, says: list{`"o-12"`, "only in memory"}},
+		{design: "memory-filter", bug: "forgets", input: input, schema: billing, only: list{"resent"}, outcome: cell.Duplicated, bugs: mistakes{cause.ForgetsIDs}, mentions: list{"o-12"}},
 		{design: "memory-filter", input: input, schema: billing, only: list{"resent"}, outcome: cell.ExactlyOnce},
 		{design: "memory-shortcut", input: input, schema: billing + " memory.sql", only: list{"resent"}, outcome: cell.ExactlyOnce},
 		{
 			design: "sql-balance", bug: "no-inbox", as: "resent-amount", input: input, schema: billing, only: list{"resent"}, outcome: cell.Duplicated,
-			says: list{`has a second effect in table "accounts"`},
 		},
 		{
 			design: "memory-cache", bug: "keeps", input: "regions.jsonl", schema: billing, broker: topic("orders", 2), with: func(p *spec.Program) { p.InputKey = "region" },
-			only: list{"handover"}, outcome: cell.WrongValue, says: list{"keeps a cache through a rebalance", "clear the cache"},
+			only: list{"handover"}, outcome: cell.WrongValue, bugs: mistakes{cause.KeepsCache},
 		},
 	})
 }

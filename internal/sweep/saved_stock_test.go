@@ -6,18 +6,19 @@ import (
 	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/ended"
 	"github.com/fencepostmq/fencepost/internal/sweep/faults"
+	"github.com/fencepostmq/fencepost/internal/sweep/judge/cause"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
 )
 
 var deliveries = recordedSweep{
 	design: "deliveries", input: "orders-12.jsonl", schema: "stock.sql", only: list{"resent"}, outcome: cell.Undecided,
-	says: list{"another value of deliveries.source", "cannot tell"},
+	mentions: list{"deliveries.source"},
 }
 
 var subtracts = recordedSweep{
 	design: "subtracts", input: "orders-12.jsonl", schema: billing + " stock.sql", only: list{"fetch/after/pause"}, outcome: cell.Duplicated,
-	says: list{"has 1 bug", "repeats work", `is 973, and 978 without faults: orders "o-01"`},
+	bugs: mistakes{cause.RepeatsWork}, cellsMean: "the stock is 973 and not 978, because of o-01",
 }
 
 func TestSavedStock(t *testing.T) {

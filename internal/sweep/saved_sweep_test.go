@@ -7,7 +7,6 @@ import (
 	"encoding/json"
 	"flag"
 	"os"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -16,6 +15,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
+	"github.com/fencepostmq/fencepost/internal/sweep/judge/cause"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/program/pace"
@@ -47,14 +47,19 @@ type recordedSweep struct {
 	schema      string              // the files of integration/service with the tables, with spaces between them
 	with        func(*spec.Program) // sets further flags; it may be nil
 	broker      []kafkatest.Option  // such as --expect and --ignore, which the recordings keep; they do not keep --identity
-	// want has the outcome and the cause of each finding, or the name of each note.
+	// want has the outcome, the mistake and the sink of each finding, and then the name of each note.
 	want []string
 
 	// A sweep with an outcome needs no want. Each of its cells has that outcome, unless others has another for the cell's name or fault.
 	outcome cell.Outcome
 	others  map[string]cell.Outcome
-	says    []string // in the report of the sweep or of a cell
+
+	bugs      mistakes // of the findings that break a cell, unless it is nil; "" for an unknown cause
+	mentions  []string // the ids, names, flags and settings that the report of the sweep or of a cell has in any wording
+	cellsMean string   // what the reports of the cells say beyond testdata/NAME.txt; if it is set, they are saved, too
 }
+
+type mistakes = []cause.Mistake
 
 func (s *recordedSweep) name() string {
 	return cmp.Or(s.as, strings.TrimSuffix(s.design+"-"+s.bug, "-"))
@@ -168,7 +173,7 @@ func judge(t *testing.T, program *spec.Spec, all []*recording.Recording) *result
 // summaryOf returns what recordedSweep.want has.
 func summaryOf(r *result.Result) (lines []string) {
 	for _, f := range r.Findings {
-		lines = append(lines, string(f.Outcome)+": "+f.Cause)
+		lines = append(lines, strings.TrimSuffix(string(f.Outcome)+": "+string(f.Mistake), ": ")+" in "+f.Sink)
 	}
 	for _, n := range r.Notes {
 		lines = append(lines, n.Name)
@@ -208,6 +213,15 @@ func (s *recordedSweep) checkOutcomes(t *testing.T, source string, r *result.Res
 		}
 		return
 	}
+	var bugs mistakes
+	for _, f := range r.Findings {
+		if f.Breaks {
+			bugs = append(bugs, f.Mistake)
+		}
+	}
+	if s.bugs != nil && !slices.Equal(bugs, s.bugs) {
+		t.Errorf("%s: the bugs are %q, want %q", source, bugs, s.bugs)
+	}
 	if len(r.Cells) == 0 {
 		t.Errorf("%s: no cell", source)
 	}
@@ -225,17 +239,23 @@ func (s *recordedSweep) checkReport(t *testing.T, r *result.Result) {
 	if err := report.Write(&text, r, report.Text, report.Style{}); err != nil {
 		t.Fatal(err)
 	}
-	if n := len(regexp.MustCompile(`(?m)^  to do( in \S+)?: \w`).FindAll(text.Bytes(), -1)); n != len(r.Findings) {
-		t.Errorf("%d of %d findings have advice", n, len(r.Findings))
-	}
-	said := text.String()
-	for _, c := range r.Cells {
-		said += c.Report
-	}
-	for _, words := range s.says {
-		if !strings.Contains(said, words) {
-			t.Errorf("the report does not have %q", words)
+	for _, f := range r.Findings {
+		if !strings.Contains(text.String(), f.Advice) {
+			t.Errorf("the report lacks the advice %q", f.Advice)
 		}
+	}
+	var ofCells []string
+	for _, c := range r.Cells {
+		ofCells = append(ofCells, c.Report)
+	}
+	said := strings.Join(ofCells, "\n")
+	for _, data := range s.mentions {
+		if !strings.Contains(text.String()+said, data) {
+			t.Errorf("the report does not have %q", data)
+		}
+	}
+	if s.cellsMean != "" {
+		savedtext.Check(t, "means: "+s.cellsMean, said)
 	}
 	if *record || *savedtext.Update {
 		if err := os.WriteFile(golden, text.Bytes(), 0o644); err != nil {

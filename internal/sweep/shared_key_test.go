@@ -12,7 +12,10 @@ import (
 )
 
 func TestSharedKey(t *testing.T) {
-	const pattern, want = "POST /charges", `for different records have the same Idempotency-Key, such as "orders_0"`
+	const pattern, want = "POST /charges", "Idempotency-Key and orders_0"
+	namesKey := func(text string) bool {
+		return strings.Contains(text, "Idempotency-Key") && strings.Contains(text, "orders_0")
+	}
 	key := &dependency.SharedKey{Pattern: pattern, Header: "Idempotency-Key", Key: "orders_0"}
 	saved := recordedSweep{design: "payments", bug: "swallows-503", with: paysAtStub}
 
@@ -20,7 +23,7 @@ func TestSharedKey(t *testing.T) {
 		program, all := saved.load(t)
 		sink := compare.CallsSink.Named(pattern)
 		all[1].SharedKey, all[1].Outputs[sink] = key, all[1].Outputs[sink][1:]
-		if _, err := sweep.Calibrate(program, withoutFaults(all)); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := sweep.Calibrate(program, withoutFaults(all)); err == nil || !namesKey(err.Error()) {
 			t.Errorf("got %v, want %s", err, want)
 		}
 	})
@@ -28,14 +31,14 @@ func TestSharedKey(t *testing.T) {
 		program, all := saved.load(t)
 		all[0].SharedKey, all[1].SharedKey = key, &dependency.SharedKey{Pattern: pattern, Header: key.Header, Key: "orders_1"}
 		notes := slices.DeleteFunc(judge(t, program, all).Notes, func(n note.Note) bool { return n.Name != note.SharedKey })
-		if len(notes) != 1 || !strings.Contains(notes[0].Text, want) {
+		if len(notes) != 1 || !namesKey(notes[0].Text) {
 			t.Errorf("got the notes %v, want one with %s", notes, want)
 		}
 	})
 	t.Run("after a fault", func(t *testing.T) {
 		program, all := saved.load(t)
 		cellsOf(all)[0].SharedKey = key
-		if got := judge(t, program, all).Findings[0].Evidence; !strings.Contains(got, want) {
+		if got := judge(t, program, all).Findings[0].Evidence; !namesKey(got) {
 			t.Errorf("got %q, want %s", got, want)
 		}
 	})

@@ -74,9 +74,9 @@ func TestLossBeforeOverwrite(t *testing.T) {
 // Without faults, the service ends with ana 560, bo 130 and cem 670, and its last record, cem 240, waits for a full batch.
 func TestAnotherLastBatch(t *testing.T) {
 	checkDecisions(t, fullBatches, map[string]decisionCase{
-		"the same last batch": {nil, cell.ExactlyOnce, false, ""},
-		"a loss":              {[]change{hasRows("ana", "320", "bo", "130", "cem", "670")}, cell.Lost, true, "lines 7 to 8"},
-		"no record waits":     {[]change{hasRows("ana", "560", "bo", "130", "cem", "240"), commitsUpTo(9)}, cell.ExactlyOnce, false, ""},
+		"the same last batch": {nil, cell.ExactlyOnce, false, nil},
+		"a loss":              {[]change{hasRows("ana", "320", "bo", "130", "cem", "670")}, cell.Lost, true, means(inText, "lines 7 to 8")},
+		"no record waits":     {[]change{hasRows("ana", "560", "bo", "130", "cem", "240"), commitsUpTo(9)}, cell.ExactlyOnce, false, nil},
 	})
 }
 

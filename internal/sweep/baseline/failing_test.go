@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trace"
+	"github.com/fencepostmq/fencepost/internal/testkit/savedtext"
 )
 
 func TestFailingWrites(t *testing.T) {
@@ -15,7 +16,9 @@ func TestFailingWrites(t *testing.T) {
 	both := []trace.Act{read, write("INSERT a", "SQLSTATE 23503"), write("INSERT d", "SQLSTATE 23505"), write("INSERT b", "SQLSTATE 42P10"), write("INSERT b", "SQLSTATE 42P10")}
 	x := append([]trace.Act{write("UPDATE c", "SQLSTATE 40P01")}, both...)
 	y := append([]trace.Act{write("INSERT a", "")}, both...)
-	if got, want := failingWrites(x, y), `even without faults "INSERT b" of worker always gets SQLSTATE 42P10`; len(got) != 1 || got[0].Note().Text != want {
-		t.Errorf("got %v, want %s", got, want)
+	got := failingWrites(x, y)
+	if len(got) != 1 || got[0].Text != "INSERT b" || got[0].Error != "SQLSTATE 42P10" {
+		t.Fatalf("got %v, want only INSERT b", got)
 	}
+	savedtext.Check(t, "means: even without faults, that insert of worker always fails", got[0].Note().Text)
 }

@@ -1,10 +1,11 @@
 package baseline
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
-	"github.com/google/go-cmp/cmp"
+	"github.com/fencepostmq/fencepost/internal/testkit/savedtext"
 )
 
 func TestLabelsOfKindsDiffer(t *testing.T) {
@@ -17,8 +18,5 @@ func TestLabelsOfKindsDiffer(t *testing.T) {
 	for _, k := range b.Profile.Kinds {
 		got = append(got, k.Label)
 	}
-	want := []string{"events type=order like line 1", "events type=refund", "events type=order like line 3", "events like line 4"}
-	if diff := cmp.Diff(want, got); diff != "" {
-		t.Errorf("(-want +got):\n%s", diff)
-	}
+	savedtext.Check(t, "means: each label but that of the refund has its line", strings.Join(got, "\n"))
 }

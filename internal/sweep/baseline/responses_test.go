@@ -13,6 +13,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/model/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/program/httpfile"
+	"github.com/fencepostmq/fencepost/internal/testkit/savedtext"
 )
 
 // responder returns a function that gets a response from a server. The response is written as "STATUS [LOCATION] BODY".
@@ -71,7 +72,7 @@ func TestWhatAResponseConfirms(t *testing.T) {
 		name          string
 		usual         []string
 		got           string
-		denial, doubt string
+		denial, doubt string // what each must mean, or "" for none
 	}{
 		{"another id", twice(`201 {"id": "RUN", "ok": true}`), `201 {"id": "four", "ok": true}`, "", ""},
 		{"a constant differs", twice(`201 {"gut": true}`), `201 {"gut": false}`, `has false in the member "gut", and true without faults`, ""},
@@ -112,8 +113,10 @@ func TestWhatAResponseConfirms(t *testing.T) {
 				x.Sends++
 			}
 			check := func(what, got, want string) {
-				if (got == "") != (want == "") || !strings.Contains(got, want) {
+				if (got == "") != (want == "") {
 					t.Errorf("the %s is %q, want %q", what, got, want)
+				} else if got != "" {
+					savedtext.Check(t, what+" means: "+want, got)
 				}
 			}
 			x.Denial = a.DenialOf(last, x)
@@ -123,7 +126,9 @@ func TestWhatAResponseConfirms(t *testing.T) {
 			for _, n := range note.OfResponses(a.Requests, []recording.Exchange{x}) {
 				noted += n.Text
 			}
-			check("note", noted, c.denial)
+			if (noted == "") != (x.Denial == "") || !strings.Contains(noted, x.Denial) {
+				t.Errorf("the note is %q, and the denial %q", noted, x.Denial)
+			}
 		})
 	}
 }
@@ -151,9 +156,10 @@ func TestNoEffectNotes(t *testing.T) {
 			a.responses[i] = &usualResponse{}
 		}
 	}
-	want := []string{"at PUT /cart (line 6) and DELETE /cart (line 8), because nothing", "at POST /pay (line 9), because the response is a redirect"}
 	notes := a.noEffectNotes()
-	if len(notes) != 2 || !strings.Contains(notes[0].Text, want[0]) || !strings.Contains(notes[1].Text, want[1]) {
-		t.Errorf("got %v, want %q", notes, want)
+	if len(notes) != 2 {
+		t.Fatalf("got %v, want two notes", notes)
 	}
+	savedtext.Check(t, "means: PUT /cart (line 6) and DELETE /cart (line 8) have no effect", notes[0].Text)
+	savedtext.Check(t, "means: POST /pay (line 9) gets a redirect", notes[1].Text)
 }

@@ -15,7 +15,7 @@ func TestDeadlockCell(t *testing.T) {
 		"select insert update":              "DB/before/deadlock/2",
 		"BEGIN INSERT UPDATE SELECT commit": "DB/before/deadlock/3",
 		"insert BEGIN INSERT UPDATE commit": "DB/before/deadlock/4",
-		"call":                              "a deadlock is not tried",
+		"call":                              "not tried",
 		"select":                            "",
 	} {
 		calls := trial.Calls{Dependency: "DB"}
@@ -30,8 +30,8 @@ func TestDeadlockCell(t *testing.T) {
 		for _, trial := range trials {
 			got += trial.Name()
 		}
-		for _, u := range untried {
-			got += u.What + " is not tried"
+		for range untried {
+			got += "not tried"
 		}
 		if got != want {
 			t.Errorf("%s: got %q, want %q", verbs, got, want)

@@ -2,12 +2,12 @@ package faults
 
 import (
 	"slices"
-	"strings"
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
+	"github.com/fencepostmq/fencepost/internal/testkit/savedtext"
 )
 
 // shop has an API, and a worker that reads its topic and writes to a database.
@@ -34,13 +34,9 @@ func TestNewFaultIsNotForgotten(t *testing.T) {
 	defer func() { table = old }()
 	table = append(slices.Clip(table), &Fault{Name: "flood", Tried: "a flood"})
 	_, left := Plan(shop())
-	if why := reasonFor(left, "a flood"); !strings.HasPrefix(why, "worker gets such faults only if it reads the input") {
-		t.Errorf("in an application, the reason is %q", why)
-	}
+	savedtext.Check(t, "means: worker gets such faults only if it reads the input", reasonFor(left, "a flood"))
 	_, left = Plan(&trial.Profile{Records: 3, Inputs: []string{"orders"}})
-	if why := reasonFor(left, "a flood"); why != "the sweep has no such cell for the program" {
-		t.Errorf("in a service, the reason is %q", why)
-	}
+	savedtext.Check(t, "means: the sweep has no such cell for the program", reasonFor(left, "a flood"))
 }
 
 func TestUntriedOfWorker(t *testing.T) {

@@ -2,11 +2,11 @@ package judge
 
 import (
 	"fmt"
-	"strings"
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/testkit/savedtext"
 )
 
 func TestDoubtAfterCopy(t *testing.T) {
@@ -32,8 +32,10 @@ func TestDoubtAfterCopy(t *testing.T) {
 		}
 		problems := []Problem{{Outcome: cell.Lost, Finding: f}}
 		doubtAfterCopy(problems, x, map[string]string{"2": "from", "3": "to", "1": "quantity"})
-		if got := problems[0].Unproven; (got == "") != (c.fields == "") || !strings.Contains(got, c.fields) {
+		if got := problems[0].Unproven; (got == "") != (c.fields == "") {
 			t.Errorf("%s: got %q, want %q", name, got, c.fields)
+		} else if got != "" {
+			savedtext.Check(t, name+" means: "+c.fields, got)
 		}
 	}
 }

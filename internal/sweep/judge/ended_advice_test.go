@@ -9,6 +9,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
+	"github.com/fencepostmq/fencepost/internal/testkit/savedtext"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/fencepostmq/fencepost/internal/verdict/facts"
 )
@@ -28,13 +29,15 @@ func TestAdviceForSurplusInLongOutage(t *testing.T) {
 		Topics: []verdict.Observed{{Topic: facts.Topic{Name: "orders"}, Expected: new(uint64(3))}},
 		Log:    facts.Log{Visible: map[facts.Topic]int{{Name: "orders"}: 4}},
 	}, verdict.Query{Final: true})
-	if got := adviceFor(&recording.Recording{Cell: cell.Cell{Fault: cell.LongOutage}}, ended.Decision{Outcome: cell.WrongCount}, &report, nil); !strings.Contains(got, "leave retries to the client") || strings.Contains(got, "--allow") {
+	got := adviceFor(&recording.Recording{Cell: cell.Cell{Fault: cell.LongOutage}}, ended.Decision{Outcome: cell.WrongCount}, &report, nil)
+	if strings.Contains(got, "--allow") {
 		t.Errorf("got %q, want the choices for a record that is sent again", got)
 	}
+	savedtext.Check(t, "means: leave retries to the client", got)
 }
 
 func TestAdviceAfterExitCode(t *testing.T) {
-	for fault, want := range map[string]string{
+	for fault, gist := range map[string]string{
 		cell.Disconnect: "kgo.AlwaysRetryEOF()", cell.Retriable: "let the client retry", cell.Drop: "--allow '*=program failed'", cell.Fatal: "no retry cures it",
 	} {
 		v := verdict.Report{State: verdict.NotExactlyOnce}
@@ -44,10 +47,8 @@ func TestAdviceAfterExitCode(t *testing.T) {
 		var decision Decision
 		judgeEnded(&decision, &run, &baseline.Baseline{Spec: &spec.Spec{Input: &spec.Input{}}}, nil)
 		p := decision.Problems[0]
-		if !strings.Contains(p.Advice, want) || !strings.Contains(p.Advice, "has reported the error") {
-			t.Errorf("%s: got the advice %q, want the reported error and %q", fault, p.Advice, want)
-		}
-		if !strings.Contains(p.Verdict, "wrong count") || strings.Contains(p.Verdict, "to do") {
+		savedtext.Check(t, fault+" means: it has reported the error; "+gist, p.Advice)
+		if !strings.Contains(p.Verdict, string(cell.WrongCount)) || strings.Contains(p.Verdict, "call flush()") {
 			t.Errorf("%s: got %q, want the wrong count without advice", fault, p.Verdict)
 		}
 	}

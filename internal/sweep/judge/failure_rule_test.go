@@ -15,7 +15,7 @@ func TestReplacedCauseHasFailureRule(t *testing.T) {
 		rules   int
 	}{{cause.CommitsPastFailure, 1}, {cause.CommitsPastFailure, 1}, {cause.ForgetsState, 0}} {
 		p.setCause(&cause.Cause{Mistake: c.mistake, Advice: "change it"})
-		if got := strings.Count(p.Advice, "Set the record aside after a few attempts"); got != c.rules || p.LeadsToRetry != (c.rules > 0) {
+		if got := strings.Count(p.Advice, cause.WithFailureRule("")); got != c.rules || p.LeadsToRetry != (c.rules > 0) {
 			t.Errorf("%s: %s", c.mistake, p.Advice)
 		}
 	}

@@ -1,6 +1,7 @@
 package judge
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -8,16 +9,16 @@ import (
 )
 
 func TestWithdrawIgnore(t *testing.T) {
-	for name, want := range map[string]string{
-		"ledger":       "check it",
-		"ledger.cents": "check it",
-		"ledger_log":   "check it; if so, use --ignore ledger_log",
-	} {
+	for name, isKept := range map[string]bool{"ledger": false, "ledger.cents": false, "ledger_log": true} {
 		t.Run(name, func(t *testing.T) {
 			p := Problem{Sink: "ledger"}
 			p.Advice, p.Offer = offerIgnore("check it", "if so", name)
+			want := "check it"
+			if isKept {
+				want = p.Advice
+			}
 			p.WithdrawIgnore()
-			if p.Advice != want {
+			if p.Advice != want || strings.Contains(p.Advice, "--ignore "+name) != isKept {
 				t.Errorf("got %q, want %q", p.Advice, want)
 			}
 		})
@@ -43,14 +44,12 @@ func TestWithdrawIgnore(t *testing.T) {
 }
 
 func TestGivenFlagIsNotOffered(t *testing.T) {
-	for _, c := range []struct{ got, want string }{
-		{waitsIn("later", 0).Advice, `find out why nothing takes them from "later"; if that only takes longer, use --wait`},
-		{waitsIn("later", time.Second).Advice, `find out why nothing takes them from "later"; if that only takes longer, wait longer than 1s`},
-		{openTransaction(false).Advice, "use --abort-transactions, or raise --timeout above the transaction's timeout"},
-		{openTransaction(true).Advice, "raise --timeout above the transaction's timeout"},
+	for _, c := range []struct{ flag, without, with, instead string }{
+		{"--wait", waitsIn("later", 0).Advice, waitsIn("later", time.Second).Advice, "1s"},
+		{"--abort-transactions", openTransaction(false).Advice, openTransaction(true).Advice, "--timeout"},
 	} {
-		if c.got != c.want {
-			t.Errorf("got %q, want %q", c.got, c.want)
+		if !strings.Contains(c.without, c.flag) || strings.Contains(c.with, c.flag) || !strings.Contains(c.with, c.instead) {
+			t.Errorf("got %q without %s, and %q with it", c.without, c.flag, c.with)
 		}
 	}
 }

@@ -1,6 +1,8 @@
 package report
 
 import (
+	"fmt"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -8,7 +10,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
-	"github.com/google/go-cmp/cmp"
+	"github.com/fencepostmq/fencepost/internal/testkit/savedtext"
 )
 
 // wordy is a pass with something of each part that the short form leaves out.
@@ -35,38 +37,30 @@ func TestPassWithFewRecords(t *testing.T) {
 	for records, want := range []bool{false, true, true, false} {
 		r := passing()
 		r.Input = records
-		if line := resultLine(r); strings.Contains(line, "has tested little") != want {
+		line := resultLine(r)
+		if differs := line != resultLine(passing()); differs != want {
 			t.Errorf("%d records: got %s", records, line)
+		}
+		if want {
+			savedtext.Check(t, fmt.Sprint(records, " means: the sweep has tested little"), line)
 		}
 	}
 }
 
 func TestBriefPass(t *testing.T) {
-	const want = `Sweep of billing, with 12 records of orders
-
-  compared      table ledger, by number (1 for each record)
-  not compared  table settings; ledger.id
-  kinds         orders type=placed; orders type=refund
-  tried         2 kills, 2 failed calls to DB, SIGTERM and a rewind to the first offset
-  not tried     - faults at CACHE: TLS hides the calls
-                - 2 cases that most sweeps leave out; see --verbose
-
-PASSED in 14 s: no record was lost or duplicated under 5 faults
-0 of 5 cells break (seed 42)
-`
-	if diff := cmp.Diff(want, written(t, wordy(), Text, false)); diff != "" {
-		t.Errorf("(-want +got):\n%s", diff)
-	}
+	savedtext.Check(t, "means: no reasons, no tuning, no kind that is left out, and only a count of the usual cases", written(t, wordy(), Text, false))
 }
 
 func TestWholeCoverage(t *testing.T) {
 	verbose, list := wordy(), wordy()
 	verbose.Verbose, list.Listed = true, []result.ListedCell{}
+	whySkipped := regexp.MustCompile(`ledger\.id[\w ,:]*`).FindString(written(t, verbose, Text, false))
+	savedtext.Check(t, "means: ledger.id differs from run to run", whySkipped)
 	for name, got := range map[string]string{
 		"--verbose": written(t, verbose, Text, false), "--list": written(t, list, Text, false),
 		"JSON": written(t, wordy(), JSON, false), "JUnit": written(t, wordy(), JUnit, false), "HTML": written(t, wordy(), HTML, false),
 	} {
-		for _, want := range []string{"brokers that crash (use --brokers 3)", "ledger.id, which differs from run to run", "orders type=rare: left out", "the JVM compiles less", "4 calls to DATABASE_URL"} {
+		for _, want := range []string{"brokers that crash", "--brokers 3", whySkipped, "orders type=rare", "the JVM compiles less", "4 calls to DATABASE_URL"} {
 			if !strings.Contains(got, want) {
 				t.Errorf("%s does not have %q", name, want)
 			}
@@ -88,7 +82,5 @@ func TestTriviaNeedVerbose(t *testing.T) {
 func TestPassByCountsAlone(t *testing.T) {
 	r := wordy()
 	r.Compared[0].Method = compare.ByCount
-	if got, want := resultLine(r), "PASSED in 14 s: no value was compared, and the number of outputs showed no bug under 5 faults"; got != want {
-		t.Errorf("got %q, want %q", got, want)
-	}
+	savedtext.Check(t, "means: no value was compared", resultLine(r))
 }

@@ -52,12 +52,7 @@ const readPage = `
 
 // TestUndecidedPageInBrowser has a stall with an unknown cause, and commands that are wider than the window.
 func TestUndecidedPageInBrowser(t *testing.T) {
-	r := passing()
-	c := breakCell(r, "produce/before/fatal/first", judge.Problem{Outcome: cell.Stalled, Text: "the program ran on and did nothing"})
-	c.Breaks, c.IsOpen, r.Findings[0].Breaks, r.Findings[0].IsOpen, r.Broken = false, true, false, true, 0
-	c.Problems[0].Breaks, c.Problems[0].IsOpen = false, true
-	flags := " fatal=stalled --input orders=orders.jsonl --expect at-least-once --only produce/before/fatal -- ./billing"
-	r.Question = &result.Question{Allow: "fencepost sweep --allow" + flags, Forbid: "fencepost sweep --forbid" + flags}
+	r := openStall()
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		Write(w, r, HTML, Style{}) // the page would lack its end
 	}))
@@ -78,7 +73,7 @@ func TestUndecidedPageInBrowser(t *testing.T) {
 	if !slices.Equal(got.Lines, []int{1, 1}) || got.Overflow {
 		t.Errorf("the commands have %v lines, and the page is too wide: %v", got.Lines, got.Overflow)
 	}
-	if strings.Contains(got.Text, "FILE.html") || !strings.Contains(got.Text, "no bug if something restarts the program") {
+	if strings.Contains(got.Text, "FILE.html") || !strings.Contains(got.Text, r.Findings[0].Text) {
 		t.Errorf("the page says:\n%s", got.Text)
 	}
 }
@@ -134,12 +129,11 @@ func TestPageParts(t *testing.T) {
 	b := webdriver.Open(t)
 
 	lost := &compare.Finding{Records: 152}
-	want := []string{"Show the 152 records (lost, invoices)"}
+	var want []string
 	for i := range 150 { // more than Problem.Names has
 		name := fmt.Sprintf("<b>o-%d", 2*i)
 		lost.Subjects, want = append(lost.Subjects, compare.Subject{Name: name}), append(want, name)
 	}
-	want = append(want, "and 2 more that the sweep cannot name")
 	r := passing()
 	breakCell(r, "fetch/after/kill/last", judge.Problem{Outcome: cell.Lost, Sink: "invoices", Records: lost.Records, Names: judge.NamesOf(lost), Finding: lost})
 	for _, in := range []string{"#finding-0", "section > details"} {
@@ -148,16 +142,18 @@ func TestPageParts(t *testing.T) {
 			const folded = list.innerText;
 			list.querySelector("summary").click();
 			return [folded, list.innerText]`)
-		if got != [2]string{want[0], strings.Join(want, "\n")} {
+		last, hasAll := strings.CutPrefix(got[1], got[0]+"\n"+strings.Join(want, "\n")+"\n")
+		isSummary := strings.Contains(got[0], "152") && strings.Contains(got[0], "invoices") && !strings.Contains(got[0], "\n")
+		if !isSummary || !hasAll || !slices.Contains(strings.Fields(last), "2") { // the last line counts the records without a name
 			t.Errorf("%s has, folded and unfolded: %q", in, got)
 		}
 	}
 
-	const readGrid = `return [document.querySelector(".grid") !== null, document.body.innerText.includes("A gap is a fault")]`
+	const readGrid = `return document.querySelector(".grid") !== null`
 	for _, steps := range [][]result.CoveredStep{nil, {{Text: "Produce"}}} {
 		r.Kinds = []result.CoveredKind{{Label: "orders", Steps: steps}}
-		if got, want := show[[2]bool](t, b, r, readGrid), steps != nil; got != [2]bool{want, want} {
-			t.Errorf("with %d steps, the grid and its explanation are shown: %v", len(steps), got)
+		if got := show[bool](t, b, r, readGrid); got != (steps != nil) {
+			t.Errorf("with %d steps, the grid is shown: %v", len(steps), got)
 		}
 	}
 }

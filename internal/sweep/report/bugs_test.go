@@ -1,6 +1,7 @@
 package report
 
 import (
+	"regexp"
 	"strings"
 	"testing"
 
@@ -9,6 +10,8 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/judge/cause"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trace"
+	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
+	"github.com/fencepostmq/fencepost/internal/testkit/savedtext"
 )
 
 func TestLastLinesNameOutputAndMistake(t *testing.T) {
@@ -16,14 +19,12 @@ func TestLastLinesNameOutputAndMistake(t *testing.T) {
 	breakCell(r, "DATABASE_URL/before/cut/1", judge.Problem{Outcome: cell.Lost, Records: 1, Sink: "ledger", Mistake: cause.CommitsPastFailure, Process: "worker"}).Call = insert
 	r.Findings[0].Sinks = []string{"ledger", "invoices"}
 	breakCell(r, "DATABASE_URL/after/cut/1", judge.Problem{Outcome: cell.Duplicated, Records: 2, Sink: "accounts"}).Call = insert
-	const want = `
-FAILED in 14 s: billing has 2 bugs
-  Bug 1: 1 record was lost in ledger (with damage in invoices), because worker goes on after a failed call or write
-  Bug 2: 2 records were duplicated in accounts when the connection was cut after a call to DATABASE_URL
-2 of 4 cells break (seed 42)
-`
-	if got := written(t, r, Text, false); !strings.HasSuffix(got, want) {
-		t.Errorf("got:\n%s\nwant the end:%s", got, want)
+	savedtext.Check(t, "means: bug 1 has its outputs, its process and its mistake, and bug 2 its output and its fault", strings.Join(bugs(r), "\n"))
+	got := written(t, r, Text, false)
+	for _, line := range bugs(r) {
+		if strings.LastIndex(got, line) < strings.LastIndex(got, result.Failed.Word()) {
+			t.Errorf("%q does not follow the result:\n%s", line, got)
+		}
 	}
 }
 
@@ -35,17 +36,25 @@ func TestWarningsLeaveTheScreenToBugs(t *testing.T) {
 	r.Findings[1].Breaks = false
 
 	got := written(t, r, Text, false)
-	above, below, _ := strings.Cut(got, "--- Bug 1")
-	for _, want := range []string{"connects to Redis", "connects to MySQL", "  stalled  it did nothing", "  to do: exit", "  repeat with: fencepost sweep --only produce/before/fatal/first"} {
+	above, below, _ := strings.Cut(got, "o-01")
+	for _, want := range []string{"connects to Redis", "connects to MySQL", "it did nothing", "exit", "fencepost sweep --only produce/before/fatal/first"} {
 		if !strings.Contains(above, want) {
 			t.Errorf("%q is not above the bug:\n%s", want, got)
 		}
 	}
-	if strings.Count(below, "WARNING") != 1 || !strings.Contains(below, "real data; the top of this report says where\n\nFAILED") {
-		t.Errorf("want one short warning above the result:\n%s", got)
-	}
+	savedtext.Check(t, "means: below the bug, one short warning about real data is directly above the result", "o-01"+below)
 	r.Verbose = true
 	if verbose := written(t, r, Text, false); strings.Contains(got, "Produce to audit") || !strings.Contains(verbose, "Produce to audit") {
 		t.Errorf("want the timeline of the warning only with --verbose:\n%s\n%s", got, verbose)
 	}
+}
+
+func TestJUnitHasNumbersOfBugs(t *testing.T) {
+	r := passing()
+	breakCell(r, "fetch/after/kill/last", judge.Problem{Outcome: cell.Lost, Mistake: cause.CommitsEarly})
+	breakCell(r, "produce/after/kill/last", judge.Problem{Outcome: cell.Duplicated, Mistake: cause.RepeatsWork})
+	r.Broken = 0
+	r.Summarize()
+	messages := regexp.MustCompile(`<failure message="[^"]*"`).FindAllString(written(t, r, JUnit, false), -1)
+	savedtext.Check(t, "means: each cell that breaks has the number of its bug", strings.Join(messages, "\n"))
 }

@@ -23,7 +23,7 @@ func TestShortName(t *testing.T) {
 		r := results()["green"]
 		r.Command = strings.Fields(command)
 		got := written(t, r, Text, false)
-		if !strings.HasPrefix(got, "Sweep of "+want+", with 12 records") {
+		if typedName(r) != want || !strings.Contains(got, want) {
 			t.Errorf("%s: want the name %q:\n%s", command, want, got)
 		}
 	}
@@ -40,7 +40,7 @@ func TestJUnitNamesOfLongCommands(t *testing.T) {
 		return suite.Cases[0].Name
 	}
 	a, b, again := nameOf("a"), nameOf("b"), nameOf("a")
-	if a == b || a != again || !strings.Contains(a, " of /opt/venv/bin/python /srv/shop/services/billing/worker.py --mode a") {
+	if a == b || a != again || !strings.Contains(a, "/opt/venv/bin/python /srv/shop/services/billing/worker.py --mode a") {
 		t.Errorf("want names that are equal only for one command: %q, %q, %q", a, b, again)
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"html"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -19,6 +20,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/program/logs"
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
 	"github.com/fencepostmq/fencepost/internal/testkit/savedtext"
+	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/google/go-cmp/cmp"
 )
 
@@ -54,59 +56,53 @@ func golden(t *testing.T, name, got string) {
 
 // TestResultInAllFormats changes a sweep that has passed.
 func TestResultInAllFormats(t *testing.T) {
-	stalled := func(name string) string {
-		return "something went wrong under 1 fault, but no run proves that " + name + " has a bug"
-	}
 	for _, c := range []struct {
-		change             func(*result.Result)
-		inJSON, want, tone string
+		change func(*result.Result)
+		name   string // what the saved lines must mean
+		state  result.State
+		tone   string
 	}{
-		{func(*result.Result) {}, "billing kept its promise, exactly once, in 2 cells",
-			"PASSED in 14 s: no record was lost or duplicated under 2 faults", "good"},
-		{func(r *result.Result) { r.AtLeastOnce, r.Cells[0].Outcome = true, cell.Duplicated }, "billing kept its promise, at least once, in 2 cells",
-			"PASSED in 14 s: no record was lost under 2 faults", "good"},
-		{func(r *result.Result) { r.Cells[0].Outcome = cell.Lost }, "billing kept its promise, exactly once, in 1 of 2 cells; 1 has another outcome, which is allowed: lost",
-			`PASSED in 14 s: no record was lost or duplicated under 1 fault; for the other 1, see "allowed"`, "good"},
-		{func(r *result.Result) { r.Cells[0].Outcome, r.Cells[1].Outcome = cell.NotReached, cell.NotReached }, "billing broke 0 of 2 cells; 2 were not reached",
-			"PASSED in 14 s: nothing fails the sweep, but no fault has shown that the outputs stay right", "warn"},
-		{func(r *result.Result) { r.Undecided, r.Cells[0].Outcome = 1, cell.Undecided }, "billing kept its promise, exactly once, in 1 of 2 cells; 1 is undecided",
-			`PASSED in 14 s: no record was lost or duplicated under 1 fault; for the other 1, see "not judged"`, "warn"},
-		{func(r *result.Result) { r.Cells[0].Outcome, r.Cells[0].IsOpen = cell.Stalled, true }, "the sweep of billing is undecided: " + stalled("it"),
-			"UNDECIDED in 14 s: " + stalled("billing"), "warn"},
-		{func(r *result.Result) { r.Cells, r.Notes = nil, []note.Note{{Name: note.NoCell, IsOpen: true}} }, "the sweep of billing is undecided: no fault was tried, because it has no cell",
-			"UNDECIDED in 14 s: no fault was tried, because billing has no cell", "warn"},
-		{func(r *result.Result) { r.Cells[0].Outcome = cell.NotReached }, "billing kept its promise, exactly once, in 1 of 2 cells; 1 was not reached",
-			`PASSED in 14 s: no record was lost or duplicated under 1 fault; for the other 1, see "note"`, "good"},
-		{func(r *result.Result) { r.Untested = []string{"relay got no cell", "mailer got no cell"} }, "billing kept its promise, exactly once, in 2 cells; but relay got no cell, and mailer got no cell",
-			"PASSED in 14 s, with 2 untested parts: no record was lost or duplicated under 2 faults", "warn"},
-		{func(r *result.Result) { r.Cells = nil }, "the sweep of billing has no cell to run",
-			"PASSED in 14 s: there was no fault to try", "warn"},
-		{func(r *result.Result) { r.Broken, r.Cells[0].Breaks = 1, true }, "billing broke its promise, exactly once, in 1 of 2 cells",
-			"FAILED in 14 s: billing has 1 bug", "bad"},
-		{func(r *result.Result) { r.Broken, r.CouldNotRun, r.Cells[0].Breaks = 1, 1, true }, "the sweep of billing failed: 1 of 2 cells could not run",
-			"FAILED in 14 s: 1 cell could not run", "bad"},
-		{func(r *result.Result) { r.Notes[0].Forbidden = true }, "billing did not pass: the note blocked is forbidden",
-			"FAILED in 14 s: the note blocked is forbidden", "bad"},
-		{func(r *result.Result) { r.Interrupted = true }, "the sweep of billing was interrupted after 2 of 2 cells",
-			"FAILED in 14 s: the sweep was interrupted after 2 of 2 cells", "bad"},
-		{func(r *result.Result) { r.Interrupted, r.Cells = true, nil }, "the sweep of billing was interrupted before the first cell",
-			"FAILED in 14 s: the sweep was interrupted before the first cell", "bad"},
-		{func(r *result.Result) { r.NotRun = []string{"a/b/c/d"} }, "the sweep of billing ended after 2 of 3 cells",
-			"FAILED in 14 s: the sweep ended after 2 of 3 cells", "bad"},
-		{func(r *result.Result) { r.Error = "a kill has missed" }, "the sweep of billing failed after 2 of 2 cells",
-			"FAILED in 14 s: the sweep stopped with an error after 2 of 2 cells", "bad"},
+		{func(*result.Result) {}, "billing kept its promise, exactly once, in 2 cells", result.Passed, "good"},
+		{func(r *result.Result) { r.AtLeastOnce, r.Cells[0].Outcome = true, cell.Duplicated }, "billing kept its promise, at least once, in 2 cells", result.Passed, "good"},
+		{func(r *result.Result) { r.MayRepeat = []string{"invoices"} }, "no record was lost, and duplicates are allowed in invoices", result.Passed, "good"},
+		{func(r *result.Result) { r.Cells[0].Outcome = cell.Lost }, "billing kept its promise, exactly once, in 1 of 2 cells; 1 has another outcome, which is allowed: lost", result.Passed, "good"},
+		{func(r *result.Result) { r.Cells[0].Outcome, r.Cells[1].Outcome = cell.NotReached, cell.NotReached }, "billing broke 0 of 2 cells; 2 were not reached", result.Passed, "warn"},
+		{func(r *result.Result) { r.Undecided, r.Cells[0].Outcome = 1, cell.Undecided }, "billing kept its promise, exactly once, in 1 of 2 cells; 1 is undecided", result.Passed, "warn"},
+		{func(r *result.Result) { r.Cells[0].Outcome, r.Cells[0].IsOpen = cell.Stalled, true }, "the sweep of billing is undecided: something went wrong under 1 fault, but no run proves that it has a bug", result.Undecided, "warn"},
+		{func(r *result.Result) { r.Cells, r.Notes = nil, []note.Note{{Name: note.NoCell, IsOpen: true}} }, "the sweep of billing is undecided: no fault was tried, because it has no cell", result.Undecided, "warn"},
+		{func(r *result.Result) { r.Cells[0].Outcome = cell.NotReached }, "billing kept its promise, exactly once, in 1 of 2 cells; 1 was not reached", result.Passed, "good"},
+		{func(r *result.Result) { r.Untested = []string{"relay got no cell", "mailer got no cell"} }, "billing kept its promise, exactly once, in 2 cells; but relay got no cell, and mailer got no cell", result.Passed, "warn"},
+		{func(r *result.Result) { r.Cells = nil }, "the sweep of billing has no cell to run", result.Passed, "warn"},
+		{func(r *result.Result) { r.Broken, r.Cells[0].Breaks = 1, true }, "billing broke its promise, exactly once, in 1 of 2 cells", result.Failed, "bad"},
+		{func(r *result.Result) { r.Broken, r.CouldNotRun, r.Cells[0].Breaks = 1, 1, true }, "the sweep of billing failed: 1 of 2 cells could not run", result.Failed, "bad"},
+		{func(r *result.Result) { r.Notes[0].Forbidden = true }, "billing did not pass: the note blocked is forbidden", result.Failed, "bad"},
+		{func(r *result.Result) { r.Interrupted = true }, "the sweep of billing was interrupted after 2 of 2 cells", result.Failed, "bad"},
+		{func(r *result.Result) { r.Interrupted, r.Cells = true, nil }, "the sweep of billing was interrupted before the first cell", result.Failed, "bad"},
+		{func(r *result.Result) { r.NotRun = []string{"a/b/c/d"} }, "the sweep of billing ended after 2 of 3 cells", result.Failed, "bad"},
+		{func(r *result.Result) { r.Error = "a kill has missed" }, "the sweep of billing failed after 2 of 2 cells", result.Failed, "bad"},
 	} {
-		t.Run(c.inJSON, func(t *testing.T) {
-			r, want, fails := results()["green"], c.want, !strings.HasPrefix(c.want, "PASSED")
+		t.Run(c.name, func(t *testing.T) {
+			r, fails := results()["green"], c.state != result.Passed
 			c.change(r)
+			var suite junitSuite
+			if err := xml.Unmarshal([]byte(written(t, r, JUnit, false)), &suite); err != nil {
+				t.Fatal(err)
+			}
+			line := suite.Properties[0].Value
+			if !strings.HasPrefix(line, c.state.Word()) || suite.Failures+suite.Errors > 0 != fails || len(suite.Cases) == 0 {
+				t.Errorf("JUnit: %+v", suite)
+			}
 			code := map[string]string{"good": green, "warn": yellow, "bad": red}[c.tone]
-			if got := written(t, r, Text, true); !strings.HasSuffix(strings.TrimSuffix(got, lastLine(r)+"\n"), "\x1b[1;"+code+"m"+want+"\x1b[0m\n") {
+			if got := written(t, r, Text, true); !strings.HasSuffix(strings.TrimSuffix(got, lastLine(r)+"\n"), "\x1b[1;"+code+"m"+line+"\x1b[0m\n") {
 				t.Errorf("text: %q", got)
 			}
-			if got := written(t, r, JSON, false); !strings.HasPrefix(got, fmt.Sprintf("{\n  \"result\": %q,\n  \"passed\": %v,", c.inJSON+" (14 s)", !fails)) {
-				t.Errorf("JSON: %s", got)
+			var head struct{ Result string }
+			inJSON := written(t, r, JSON, false)
+			if err := json.Unmarshal([]byte(inJSON), &head); err != nil || !strings.HasPrefix(inJSON, fmt.Sprintf("{\n  \"result\": %q,\n  \"passed\": %v,", head.Result, !fails)) {
+				t.Errorf("JSON: %v\n%s", err, inJSON)
 			}
-			if got := written(t, r, HTML, false); !strings.Contains(got, `<h1 class="`+c.tone+`">`+html.EscapeString(want)+"<") {
+			savedtext.Check(t, "", line+"\n"+head.Result)
+			if got := written(t, r, HTML, false); !strings.Contains(got, `<h1 class="`+c.tone+`">`+html.EscapeString(line)+"<") {
 				t.Errorf("HTML: %s", got)
 			}
 			for _, format := range []Format{Text, JSON, JUnit, HTML} {
@@ -114,13 +110,6 @@ func TestResultInAllFormats(t *testing.T) {
 				if r.State() == result.Undecided && (strings.Contains(got, "PASSED") || !strings.Contains(strings.ToUpper(got), "UNDECIDED")) {
 					t.Errorf("%s of an undecided sweep: %s", format, got)
 				}
-			}
-			var suite junitSuite
-			if err := xml.Unmarshal([]byte(written(t, r, JUnit, false)), &suite); err != nil {
-				t.Fatal(err)
-			}
-			if suite.Properties[0].Value != want || suite.Failures+suite.Errors > 0 != fails || len(suite.Cases) == 0 {
-				t.Errorf("JUnit: %+v", suite)
 			}
 		})
 	}
@@ -149,9 +138,7 @@ func TestJSONHasTheWholeResult(t *testing.T) {
 
 func TestSingleText(t *testing.T) {
 	got := SingleText(&result.SingleResult{Problems: []result.Problem{{Problem: judge.Problem{Outcome: cell.Lost, Text: "o-1", Because: "it ran no INSERT"}, Breaks: true}}})
-	if want := "  lost  o-1\n    it ran no INSERT\n"; got != want {
-		t.Errorf("got %q, want %q", got, want)
-	}
+	savedtext.Check(t, "", got)
 }
 
 func TestUsersText(t *testing.T) {
@@ -185,10 +172,14 @@ func TestTerminal(t *testing.T) {
 		}
 		piped := written(t, r, Text, false)
 		for line := range strings.SplitSeq(narrow.String(), "\n") {
-			if isCommand := strings.HasPrefix(line, "  repeat with: "); isCommand && !strings.Contains(piped, line+"\n") {
-				t.Errorf("%s: the command is broken: %s", name, line)
-			} else if !isCommand && utf8.RuneCountInString(line) > 80 {
+			isCommand := slices.ContainsFunc(r.Findings, func(f result.Finding) bool { return strings.HasSuffix(line, f.Repeat) })
+			if !isCommand && utf8.RuneCountInString(line) > 80 {
 				t.Errorf("%s: too wide: %s", name, line)
+			}
+		}
+		for _, f := range r.Findings {
+			if strings.Count(narrow.String(), f.Repeat) != strings.Count(piped, f.Repeat) {
+				t.Errorf("%s: the command is broken: %s", name, f.Repeat)
 			}
 		}
 		words := func(s string) []string { return slices.Sorted(strings.FieldsSeq(strings.ReplaceAll(s, "|", ""))) }
@@ -202,25 +193,20 @@ func TestLimitsOfPass(t *testing.T) {
 	r := results()["green"]
 	r.Cells[0].Outcome, r.NotTried = cell.Lost, append(r.NotTried, trial.Deselected(9, "--quick"))
 	r.Untested, r.Remedies = []string{"relay got no cell"}, result.Remedies{"relay got no cell": "add input"}
-	const want = `
-  allowed   1 fault lost records
-  left out  9 other cells, each a run with one fault; to try them, leave out --quick
-  UNTESTED  relay got no cell; add input
-
-PASSED in 14 s, with 1 untested part and only some of the faults: no record was lost or duplicated under 1 fault; for the other 1, see "allowed"
-0 of 2 cells break (seed 42)
-`
-	if got := written(t, r, Text, false); !strings.HasSuffix(got, want) {
-		t.Errorf("got:\n%s\nwant the end:%s", got, want)
-	}
+	savedtext.Check(t, "means: the allowed loss, --quick and the untested relay are directly above the result", written(t, r, Text, false))
 }
 
 func TestPageHasAdviceOnce(t *testing.T) {
 	r := zombie()
 	r.Findings[0].Advice = "turn on idempotence"
-	r.Findings[0].Verdict = "orders is not exactly once\n    to do: turn on idempotence"
+	topic := verdict.Topic{Name: "refunds", State: verdict.NotExactlyOnce, Totals: map[verdict.Kind]int{verdict.Duplicated: 1}}
+	topic.Findings = []verdict.Finding{{Kind: verdict.Duplicated, Records: 1, Text: "record o-77", Advice: r.Findings[0].Advice}}
+	r.Findings[0].Verdict = (&verdict.Report{State: topic.State, Topics: []verdict.Topic{topic}}).String()
+	if !strings.Contains(r.Findings[0].Verdict, r.Findings[0].Advice) {
+		t.Fatalf("the verdict lacks the advice:\n%s", r.Findings[0].Verdict)
+	}
 	page := written(t, r, HTML, false)
-	if n := strings.Count(page, "turn on idempotence"); n != 1 || !strings.Contains(page, "orders is not exactly once") {
+	if n := strings.Count(page, "turn on idempotence"); n != 1 || !strings.Contains(page, "o-77") {
 		t.Errorf("want the verdict, and its advice once; got it %d times", n)
 	}
 }
@@ -235,12 +221,10 @@ func TestWidestLoss(t *testing.T) {
 	r.Cells[0].Outcome, r.Cells[0].Breaks = cell.Lost, true
 	r.Cells[0].Problems = []result.Problem{lost("levels", 3, "three items"), lost("movements", 28, "28 movements")}
 	r.Summarize()
-	got := written(t, r, Text, false)
-	for _, want := range []string{"--- Bug 1: 28 records were lost when", "lost  three items", "in the same run: 28 movements", "28 records were lost in movements (with damage in levels)"} {
-		if !strings.Contains(got, want) {
-			t.Errorf("the report lacks %q:\n%s", want, got)
-		}
+	if widest := r.Widest(&r.Findings[0]); r.Findings[0].Sink != "levels" || widest.Sink != "movements" {
+		t.Errorf("the finding is in %s, and its widest problem in %s", r.Findings[0].Sink, widest.Sink)
 	}
+	savedtext.Check(t, "means: the heading and the last lines count 28 records, and both problems are told", written(t, r, Text, false))
 }
 
 func TestPassingCellHasNoLog(t *testing.T) {
@@ -256,4 +240,41 @@ func TestPassingCellHasNoLog(t *testing.T) {
 			t.Errorf("the report in %s is:\n%s", format, got)
 		}
 	}
+}
+
+// openStall returns an undecided sweep with a stall whose cause is unknown.
+func openStall() *result.Result {
+	r := passing()
+	c := breakCell(r, "produce/before/fatal/first", judge.Problem{Outcome: cell.Stalled, Text: "the program ran on and did nothing"})
+	c.Breaks, c.IsOpen, r.Findings[0].Breaks, r.Findings[0].IsOpen, r.Broken = false, true, false, true, 0
+	c.Problems[0].Breaks, c.Problems[0].IsOpen = false, true
+	flags := " fatal=stalled --input orders=orders.jsonl --expect at-least-once --only produce/before/fatal -- ./billing"
+	r.Question = &result.Question{Allow: "fencepost sweep --allow" + flags, Forbid: "fencepost sweep --forbid" + flags}
+	return r
+}
+
+// wordsOfPage returns the lines of a report in HTML, without its tags.
+func wordsOfPage(t *testing.T, r *result.Result) (lines []string) {
+	_, body, _ := strings.Cut(written(t, r, HTML, false), "<h1")
+	for line := range strings.Lines(html.UnescapeString(regexp.MustCompile(`<[^>]*>`).ReplaceAllString("<h1"+body, " "))) {
+		if words := strings.Fields(line); len(words) > 0 {
+			lines = append(lines, strings.Join(words, " "))
+		}
+	}
+	return lines
+}
+
+func TestUndecidedPage(t *testing.T) {
+	savedtext.Check(t, "means: a stall is no bug if something restarts the program", strings.Join(wordsOfPage(t, openStall()), "\n"))
+}
+
+func TestGridIsExplained(t *testing.T) {
+	page := func(steps ...result.CoveredStep) []string {
+		r := passing()
+		r.Kinds = []result.CoveredKind{{Label: "orders", Steps: steps}}
+		return wordsOfPage(t, r)
+	}
+	withoutGrid := page()
+	added := slices.DeleteFunc(page(result.CoveredStep{Text: "Produce"}), func(line string) bool { return slices.Contains(withoutGrid, line) })
+	savedtext.Check(t, "means: only a page with a grid says what a gap is", strings.Join(added, "\n"))
 }

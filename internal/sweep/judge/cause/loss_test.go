@@ -9,6 +9,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/model/story"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trace"
 	"github.com/fencepostmq/fencepost/internal/sweep/program/lifecycle"
+	"github.com/fencepostmq/fencepost/internal/testkit/savedtext"
 )
 
 // cases has edits of lostInvoice by name, and the result of a rule for each.
@@ -22,6 +23,18 @@ func check[T comparable](t *testing.T, rule func(*Evidence) T, all cases[T]) {
 	for name, c := range all {
 		if got := rule(lostInvoice(c.edits...)); got != c.want {
 			t.Errorf("%s: got %v, want %v", name, got, c.want)
+		}
+	}
+}
+
+// checkTexts compares the text of a rule with a saved one. Each want is what that text must mean, or "" if there must be none.
+func checkTexts(t *testing.T, rule func(*Evidence) string, all cases[string]) {
+	t.Helper()
+	for name, c := range all {
+		if got := rule(lostInvoice(c.edits...)); (got == "") != (c.want == "") {
+			t.Errorf("%s: got %q, want %q", name, got, c.want)
+		} else if got != "" {
+			savedtext.Check(t, name+" means: "+c.want, got)
 		}
 	}
 }

@@ -1,7 +1,6 @@
 package cause
 
 import (
-	"strings"
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
@@ -9,6 +8,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/story"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trace"
+	"github.com/fencepostmq/fencepost/internal/testkit/savedtext"
 )
 
 func insert(seconds float64, table string, rows int) story.Step {
@@ -22,9 +22,8 @@ func TestDecidingStep(t *testing.T) {
 	fetch, commit := stepAt(0, story.Delivery), stepAt(5, story.Commit)
 	e := lostInvoice(takes(fetch, insert(1, "customers", 1), insert(1, "orders", 1), failed(sent(2)), fetch, insert(3, "customers", 1), insert(3, "orders", 0), commit))
 	c := e.tookForDone()
-	if !strings.HasSuffix(c.Text, `once "INSERT INTO orders" was stored`) || c.Because.String() != `"INSERT INTO orders" returned 1 row at first, and then 0 rows` {
-		t.Errorf("got %+v", c)
-	}
+	savedtext.Check(t, `means: once "INSERT INTO orders" was stored`, c.Text)
+	savedtext.Check(t, `means: "INSERT INTO orders" returned 1 row at first, and then 0 rows`, c.Because.String())
 }
 
 func runOf(steps ...story.Step) ([]trace.Act, *story.Run) {
@@ -62,13 +61,12 @@ func TestFailedRemedy(t *testing.T) {
 			e.Rec.Trace.Errors, e.Rec.Trace.Unknown = []trace.BrokerError{{Seconds: seconds, Topic: "dlq"}}, map[string]bool{"dlq": isMissing}
 		}
 	}
-	fact := func(e *Evidence) string {
+	advice := func(e *Evidence) string {
 		_, e.Base.Usual = runOf(insert(1, "ledger", 1), insert(2, "audit", 1))
-		fact, _, _ := strings.Cut(strings.TrimPrefix(e.adviceForFailedRemedy(), "after the fault, "), ". ")
-		return fact
+		return e.adviceForFailedRemedy()
 	}
 	const missing = `the program asked for the topic "dlq", which does not exist: create it in production, and add --topic dlq`
-	check(t, fact, cases[string]{
+	checkTexts(t, advice, cases[string]{
 		"a missing topic":            {[]edit{takes(first), asksAt(2, true)}, missing},
 		"a topic that is created":    {[]edit{takes(first), asksAt(2, false)}, ""},
 		"a request after the commit": {[]edit{takes(first), asksAt(6, true)}, missing},
@@ -96,9 +94,7 @@ func TestFailureInPoolIsNoEarlyCommit(t *testing.T) {
 func TestDeadLetterAdvice(t *testing.T) {
 	write, unacknowledged := *failed(sent(1)).Act, *failed(sent(1)).Act
 	unacknowledged.NoAck = true
-	for want, acts := range map[string][]trace.Act{"wait for the result": {write}, "the program repeats": {write, write}, "set acks=all": {unacknowledged}} {
-		if got := DeadLetterAdvice(&recording.Recording{Name: "r1", Acts: acts}, "invoices"); !strings.HasPrefix(got, want) {
-			t.Errorf("got %q, want %q", got, want)
-		}
+	for gist, acts := range map[string][]trace.Act{"wait for the result": {write}, "the program repeats": {write, write}, "set acks=all": {unacknowledged}} {
+		savedtext.Check(t, "means: "+gist, DeadLetterAdvice(&recording.Recording{Name: "r1", Acts: acts}, "invoices"))
 	}
 }

@@ -32,7 +32,7 @@ func TestDecidedByInput(t *testing.T) {
 func TestOfferIgnore(t *testing.T) {
 	reread, retriedLate := func(e *Evidence) { e.Reread = true }, func(e *Evidence) { e.IsRetriedLate = true }
 	revision, status := hasValues(wrong("revision", "3", "2")), hasValues(wrong("status", "VOID", "PAID"))
-	check(t, func(e *Evidence) string { return e.offerIgnore().Text }, cases[string]{
+	checkTexts(t, func(e *Evidence) string { return e.offerIgnore().Text }, cases[string]{
 		"a number after a second delivery": {[]edit{revision, reread}, "if that column only counts writes, use --ignore ledger.revision"},
 		"a number":                         {[]edit{revision}, "if that column may differ, use --ignore ledger.revision"},
 		"a text after a second delivery":   {[]edit{status, reread}, "if that column may differ, use --ignore ledger.status"},
@@ -55,9 +55,9 @@ func TestWrittenAfterFailure(t *testing.T) {
 }
 
 func TestFurtherWrongValues(t *testing.T) {
-	check(t, func(e *Evidence) string { return otherWrongValues(e.Finding) }, cases[string]{
+	checkTexts(t, func(e *Evidence) string { return otherWrongValues(e.Finding) }, cases[string]{
 		"one field":  {[]edit{hasValues(wrong("cents", "1", "2"))}, ""},
-		"two fields": {[]edit{hasValues(wrong("cents", "1", "2"), wrong("tax", "1", "2"))}, "; also in tax"},
+		"two fields": {[]edit{hasValues(wrong("cents", "1", "2"), wrong("tax", "1", "2"))}, "also in tax"},
 	})
 }
 
@@ -70,7 +70,7 @@ func TestStaleRowOfChosenRecord(t *testing.T) {
 			}
 		}
 	}
-	check(t, (*Evidence).staleRow, cases[string]{
+	checkTexts(t, (*Evidence).staleRow, cases[string]{
 		"the second of two rows": {[]edit{keeps("ana", "bob")}, `row "bob" has its old values`},
 		"a table without a key":  {[]edit{keeps("", "")}, "a row has its old values"},
 	})

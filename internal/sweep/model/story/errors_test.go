@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trace"
+	"github.com/fencepostmq/fencepost/internal/testkit/savedtext"
 )
 
 func TestEachErrorOnce(t *testing.T) {
@@ -25,8 +26,5 @@ func TestEachErrorOnce(t *testing.T) {
 	for _, l := range NewRun(acts, state).Follow(Record{}, func(*trace.Act) bool { return true }).lines(false) {
 		got = append(got, l.Text)
 	}
-	const want = "read; write: never handled, 2 times; write of another record: full, 2 times; Metadata for dlq: unknown, 2 times"
-	if strings.Join(got, "; ") != want {
-		t.Errorf("got %q, want %q", got, want)
-	}
+	savedtext.Check(t, "means: one line for the read, and one for each of three errors that came twice", strings.Join(got, "\n"))
 }

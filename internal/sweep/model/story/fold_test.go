@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trace"
-	"github.com/google/go-cmp/cmp"
+	"github.com/fencepostmq/fencepost/internal/testkit/savedtext"
 )
 
 func call(text string) trace.Act {
@@ -32,22 +32,22 @@ func TestShortStory(t *testing.T) {
 	isSink := func(a *trace.Act) bool { return a.Text == "write" }
 	for name, c := range map[string]struct {
 		usual, faulty []trace.Act
-		want          string // the column with the fault
+		gist          string // of the column with the fault
 	}{
 		"steps far from the fault": {
 			slices.Concat(calls(1, 9), one(write), calls(10, 19)), slices.Concat(calls(1, 9), one(cut), calls(10, 19)),
-			"... 7 equal steps; call 8; call 9; write: never handled; missing; call 10; call 11; ... 8 equal steps",
+			"7 steps before the write and 8 after it are folded, and 2 on each side stay",
 		},
 		"a step with another result": {
 			slices.Concat(calls(1, 9), one(write)), slices.Concat(calls(1, 3), one(empty), calls(5, 9), one(cut)),
-			"... 3 equal steps; call 4 (0 rows); ; ... 3 equal steps; call 8; call 9; write: never handled; missing",
+			"call 4 stays between two folds of 3 steps",
 		},
 		"a write to the output": {
 			slices.Concat(calls(1, 2), one(write), calls(3, 6), one(write)), slices.Concat(calls(1, 2), one(write), calls(3, 6), one(cut)),
-			"call 1; call 2; write; call 3; call 4; call 5; call 6; write: never handled; missing",
+			"no step is folded",
 		},
-		"a login":            {[]trace.Act{login, write}, []trace.Act{login, cut, login}, "write: never handled; missing"},
-		"a login that fails": {one(write), []trace.Act{cut, rejected}, "write: never handled; auth: denied; missing"},
+		"a login":            {[]trace.Act{login, write}, []trace.Act{login, cut, login}, "no login is shown"},
+		"a login that fails": {one(write), []trace.Act{cut, rejected}, "the rejected login is shown"},
 	} {
 		for kind, pathOf := range map[string]func(*Run) *Path{
 			"a record":  func(r *Run) *Path { return r.Follow(Record{}, isSink) },
@@ -56,11 +56,9 @@ func TestShortStory(t *testing.T) {
 			t.Run(name+"/"+kind, func(t *testing.T) {
 				var got []string
 				for _, row := range Tell("", "", pathOf(NewRun(c.usual, &trace.State{})), pathOf(NewRun(c.faulty, &trace.State{})), Missing).Rows {
-					got = append(got, strings.TrimSuffix(row.Faulty.Text, " (1 row)")+row.Faulty.Mark)
+					got = append(got, row.Faulty.Text+row.Faulty.Mark)
 				}
-				if d := cmp.Diff(c.want, strings.Join(got, "; ")); d != "" {
-					t.Error(d)
-				}
+				savedtext.Check(t, "means: "+c.gist, strings.Join(got, "; "))
 			})
 		}
 	}

@@ -10,12 +10,12 @@ import (
 
 // TestFaultAtAnotherCall checks that a call is said to be of another record only by evidence. A call to a schema registry has none.
 func TestFaultAtAnotherCall(t *testing.T) {
-	for want, inputs := range map[string][]int{"of another record": {1}, "": nil} {
+	for isOfAnother, inputs := range map[bool][]int{true: {1}, false: nil} {
 		call := trace.Act{Event: trace.Event{Kind: trace.Called, Fault: "cut"}, Carries: trace.Carries{Inputs: inputs}}
 		path := NewRun([]trace.Act{call}, &trace.State{}).Follow(Record{Input: 0}, func(*trace.Act) bool { return false })
 		lines := path.lines(false)
-		if len(lines) != 1 || strings.TrimSpace(strings.TrimPrefix(lines[0].Text, path.name(&path.Steps[0]))) != want {
-			t.Errorf("a call with the records %v has the lines %+v, want %q after its name", inputs, lines, want)
+		if len(lines) != 1 || (strings.TrimSpace(strings.TrimPrefix(lines[0].Text, path.name(&path.Steps[0]))) != "") != isOfAnother {
+			t.Errorf("a call with the records %v has the lines %+v, want words after its name: %t", inputs, lines, isOfAnother)
 		}
 	}
 }

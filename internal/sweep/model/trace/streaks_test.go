@@ -4,10 +4,11 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/fencepostmq/fencepost/internal/testkit/savedtext"
 )
 
 func TestFailing(t *testing.T) {
-	const want = `"INSERT" at DB got 23505 3 times in a row`
 	respond := func(tr *Trace, problem string) {
 		tr.NoteAct(time.Now(), Act{Event: Event{Kind: Called, Dependency: "DB", Text: "INSERT", Error: problem, Response: Delivered}})
 	}
@@ -30,8 +31,10 @@ func TestFailing(t *testing.T) {
 					respond(tr, "23505")
 				}
 				c.then(tr)
-				if got := tr.Failing(time.Now().Add(c.later), 0); (got != nil) != c.goesOn || got != nil && got.String() != want {
+				if got := tr.Failing(time.Now().Add(c.later), 0); (got != nil) != c.goesOn {
 					t.Errorf("got %v, want a streak: %t", got, c.goesOn)
+				} else if got != nil {
+					savedtext.Check(t, "means: INSERT at DB got 23505 three times in a row", got.String())
 				}
 			})
 		})

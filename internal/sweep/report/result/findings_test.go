@@ -1,6 +1,8 @@
 package result
 
 import (
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/cell"
@@ -46,15 +48,15 @@ func TestFindingsOfMistakes(t *testing.T) {
 }
 
 func TestNoIgnoreAfterLoss(t *testing.T) {
-	const offer = "it ran twice; if that table may differ, use --ignore ledger"
-	for sink, want := range map[string]string{"ledger": "it ran twice", "audit": offer} {
+	reasons := phrase.Say("it ran twice").With(phrase.OfferIgnore("if that table may differ", "ledger"))
+	for sink, want := range map[string]string{"ledger": "it ran twice", "audit": reasons.String()} {
 		r := &Result{Cells: []CellResult{
 			{Problems: []Problem{Breaking(judge.Problem{Outcome: cell.Lost, Sink: sink})}},
 			{Problems: []Problem{Breaking(judge.Problem{Outcome: cell.Duplicated, Sink: "ledger"})}},
 		}}
-		r.Cells[1].Problems[0].SetBecause(phrase.Say("it ran twice").With(phrase.OfferIgnore("if that table may differ", "ledger")))
+		r.Cells[1].Problems[0].SetBecause(slices.Clone(reasons))
 		withdrawIgnores([]cellProblem{{Problem: &r.Cells[0].Problems[0]}, {Problem: &r.Cells[1].Problems[0]}})
-		if got := r.Cells[1].Problems[0].Because; got != want {
+		if got := r.Cells[1].Problems[0].Because; got != want || strings.Contains(got, "--ignore ledger") != (sink == "audit") {
 			t.Errorf("after a loss in %s: got %q", sink, got)
 		}
 	}

@@ -1,6 +1,7 @@
 package result
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/cell"
@@ -30,7 +31,7 @@ func TestWarningsWithOneKeyAreOneCause(t *testing.T) {
 
 func TestAdviceIsGivenOnce(t *testing.T) {
 	p := Problem{Problem: judge.Problem{Advice: "set acks=all"}}
-	if first, again := p.Lines(""), p.Lines("to do: set acks=all"); first != "  to do: set acks=all" || again != "" {
+	if first, again := p.Lines(""), p.Lines(p.Lines("")); strings.Count(first, p.Advice) != 1 || again != "" {
 		t.Errorf("got %q, and %q after a report that has the advice", first, again)
 	}
 }
