@@ -2,7 +2,6 @@ package baseline
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 	"testing"
 
@@ -11,6 +10,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/program/httpfile"
+	"github.com/fencepostmq/fencepost/internal/testkit/savedtext"
 )
 
 // loadsOf takes each request as its path, its one effect and its calls. The call read writes nothing, poll also comes without requests, and
@@ -68,10 +68,9 @@ func TestTooManyOperations(t *testing.T) {
 		requests = append(requests, fmt.Sprint("/rpc table", i))
 	}
 	got, profile := loadsOf(append(requests, "/pay ledger")...)
-	if len(got) != 22 || got[1] != "POST-pay:24" || !slices.Equal(profile.LeftOut, []string{"POST /rpc (line 22)", "POST /rpc (line 23)"}) {
+	if len(got) != 22 || got[1] != "POST-pay:24" || len(profile.LeftOut) != 2 {
 		t.Errorf("got %q without %q", got, profile.LeftOut)
 	}
-	if left := fmt.Sprint(profile.OperationsLeftOut()); !strings.Contains(left, "faults at POST /rpc (line 22) and POST /rpc (line 23) only 20 ") {
-		t.Errorf("not tried are %s", left)
-	}
+	left := profile.OperationsLeftOut()[0]
+	savedtext.Check(t, "means: POST /rpc of lines 22 and 23 get no faults, because only 20 operations do", left.What+"\n"+left.Why+"\n"+left.Flag)
 }

@@ -39,7 +39,7 @@ func TestComparedColumns(t *testing.T) {
 func TestSumOfRowsWithoutKey(t *testing.T) {
 	columns := columnsOf("total:int")
 	r := referenceOfTable(t, sixOrders(), columns, "0; 0", "15000; 338", "15000; 338")
-	if got, want := describeRows(sixOrders(), r.Compare(tableOf(columns, "15000; 339"))), "total, summed up, is 15339"; !strings.HasPrefix(got, want) {
+	if got, want := describeRows(sixOrders(), r.Compare(tableOf(columns, "15000; 339"))), "total 15339 15338"; !strings.HasPrefix(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }

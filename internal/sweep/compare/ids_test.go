@@ -108,7 +108,7 @@ func TestRowWithNumberLacksItsPayment(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	const want = `lost p-52; payment of 1002 is NULL, and "p-52" without faults`
+	const want = `lost p-52; payment 1002 NULL "p-52"`
 	if got := describeRows(x, r.Compare(tableOf(columns, "1001 p-51; 1002 NULL"))); got != want {
 		t.Errorf("got  %s\nwant %s", got, want)
 	}

@@ -26,7 +26,7 @@ func wrongValues(r *Reference, run Run) string {
 func TestStatusOfNewRow(t *testing.T) {
 	const (
 		view, paid, unpaid = "id key, status", "ORDER PAID", "ORDER NEW"
-		stillNew           = `status of "o-07" is "NEW", and "PAID" without faults`
+		stillNew           = `status "o-07" "NEW" "PAID"`
 	)
 	type changes = map[int]string
 	for _, c := range []struct {
@@ -114,7 +114,7 @@ func TestStatusOfSeededRow(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	const want = `status of "o-07" is "NEW", and "PAID" without faults`
+	const want = `status "o-07" "NEW" "PAID"`
 	if got := wrongValues(r, tableOf(columns, mostPaid.rows("ORDER PAID", "ORDER NEW", map[int]string{7: "ORDER NEW"}))); got != want {
 		t.Errorf("got  %s\nwant %s", got, want)
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/fencepostmq/fencepost/internal/testkit/savedtext"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
@@ -71,12 +72,12 @@ func TestChoose(t *testing.T) {
 		"a path by value": {func(i int) string { return when(i > 17, ">bank t=out", ">ledger t=in") }, []string{"1: t=in (18)", "18: t=out (2)"}, ""},
 		"shared ids":      {func(i int) string { return when(i < 16, ">ledger t=in", "? t="+cycle(i, "in", "out")) }, []string{"1: t=in (18)", "17: t=out (2)"}, ""},
 		"a topic":         {func(i int) string { return ">ledger " + when(i == 0, "@returns", "") }, []string{"1:  (19)", "0:  (1)"}, ""},
-		"a shape":         {func(i int) string { return ">ledger " + when(i == 4, "coupon=x", "") }, []string{"1: without coupon (19)", "4: with coupon (1)"}, ""},
+		"a shape":         {func(i int) string { return ">ledger " + when(i == 4, "coupon=x", "") }, []string{"1: ... (19)", "4: ... (1)"}, ""},
 		"lists and maps": {func(i int) string {
 			return fmt.Sprintf(">ledger items[%d].sku=%s by.u%d=x", i%3, cycle(i, "a", "b"), i)
 		}, []string{"1:  (20)"}, ""},
 		"an output": {func(i int) string { return ">ledger +status=" + when(i == 6, "declined", "paid") }, []string{"1:  (19)", "6:  (1)"}, ""},
-		"a secret":  {func(i int) string { return ">ledger password=" + when(i == 6, "abc", "def") }, []string{"1: one value of password (19)", "6: one value of password (1)"}, ""},
+		"a secret":  {func(i int) string { return ">ledger password=" + when(i == 6, "abc", "def") }, []string{"1: ... (19)", "6: ... (1)"}, ""},
 		"no combinations": {
 			func(i int) string { return ">ledger a=" + cycle(i, "x", "y") + " b=" + cycle(i/2, "x", "y") }, []string{"1: a=y (10)", "2: a=x (10)"}, "",
 		},
@@ -89,7 +90,12 @@ func TestChoose(t *testing.T) {
 			choice := Choose(unitsOf(20, c.describe), []int{1}, 0)
 			var got []string
 			for _, k := range choice.Kinds {
-				got = append(got, fmt.Sprintf("%d: %s (%d)", k.Unit, k.Label, len(k.Members)))
+				label := k.Label
+				if label != "" && !strings.Contains(label, "=") { // a phrase, which names only the field
+					savedtext.Check(t, fmt.Sprint("unit ", k.Unit), label)
+					label = "..."
+				}
+				got = append(got, fmt.Sprintf("%d: %s (%d)", k.Unit, label, len(k.Members)))
 			}
 			if diff := cmp.Diff(c.want, got); diff != "" || strings.Join(choice.Data, " ") != c.data {
 				t.Errorf("the data is %q; kinds (-want +got):\n%s", choice.Data, diff)

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/fencepostmq/fencepost/internal/testkit/savedtext"
 )
 
 // TestOtherBrokersAsked opens no connection: its dial only records the address.
@@ -41,9 +43,11 @@ func TestOtherBrokersAsked(t *testing.T) {
 				t.Errorf("three runs have asked %v, want %v", dialed, want)
 			}
 			notes := o.Notes()
-			isDoubt := len(notes) == 1 && strings.HasPrefix(notes[0], "api and worker connect to "+c.address) && strings.Contains(notes[0], "If it is a Kafka")
+			isDoubt := len(notes) == 1 && strings.Contains(notes[0], c.address)
 			if o.Has(c.address) || c.hasNote && !isDoubt || !c.hasNote && notes != nil {
 				t.Errorf("got notes %v", notes)
+			} else if c.hasNote {
+				savedtext.Check(t, "means: api and worker connect to it, and it may be a Kafka", notes[0])
 			}
 		})
 	}

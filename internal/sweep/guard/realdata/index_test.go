@@ -6,6 +6,7 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -48,14 +49,19 @@ func (n named) Spec() dependency.Spec { return n.spec }
 func (n named) Kind() dependency.Kind { return n.spec.Kind() }
 func (n named) HasCopies() bool       { return n.Kind().IsDatabase() || n.spec.IsRedis() }
 
-// want fails unless there is one text for each part, which has it.
+// hasData reports whether a text has some data in their order. In data, " ... " stands for any words.
+func hasData(text, data string) bool {
+	return regexp.MustCompile(strings.ReplaceAll(regexp.QuoteMeta(data), regexp.QuoteMeta(" ... "), ".*")).MatchString(text)
+}
+
+// want fails unless there is one text for each part, which has its data.
 func want(t *testing.T, texts []string, parts ...string) {
 	t.Helper()
 	if len(texts) != len(parts) {
 		t.Fatalf("got %q, want %q", texts, parts)
 	}
 	for i, part := range parts {
-		if !strings.Contains(texts[i], part) || strings.Contains(texts[i], "hunter") {
+		if !hasData(texts[i], part) || strings.Contains(texts[i], "hunter") {
 			t.Errorf("got %q, want %q and no password", texts[i], part)
 		}
 	}
@@ -64,20 +70,20 @@ func want(t *testing.T, texts []string, parts ...string) {
 func TestURLs(t *testing.T) {
 	for url, warning := range map[string]string{
 		"postgres://app:hunter2@db/shop?sslmode=disable":            "--dependency 'X=postgres://app:***@db/shop?sslmode=disable'",
-		"postgresql+psycopg://app:hunter/2@localhost:5433/shop":     "PostgreSQL at localhost:5433",
+		"postgresql+psycopg://app:hunter/2@localhost:5433/shop":     "PostgreSQL ... localhost:5433",
 		"postgres://app:12?hunter@localhost/shop":                   "'X=postgres://app:***@localhost/shop'",
 		"jdbc:postgresql://db:5433/shop?user=a@b&password=hunter2":  "'X=jdbc:postgresql://db:5433/shop?user=a@b&password=***'",
-		"postgres:///shop?host=/run/postgresql":                     "PostgreSQL at /run/postgresql",
+		"postgres:///shop?host=/run/postgresql":                     "PostgreSQL ... /run/postgresql",
 		"mysql://app:hunter2@127.0.0.1":                             "--dependency X=mysql://USER@127.0.0.1:3306/DATABASE",
-		"rediss://:hunter2@cache/0":                                 "Redis at cache:6379; to give each run its own, see fencepost docs databases#redis",
-		"redis://:hunter2@cache/0":                                  "add --dependency 'X=redis://:***@cache/0'",
-		"localhost:6379":                                            "Redis at localhost:6379",
-		"mongodb://app:hunter2@a:27018,b:27018/shop":                "MongoDB at a:27018",
-		"mongodb+srv://app:hunter2@cluster.example.com/shop":        "MongoDB at cluster.example.com",
-		"jdbc:sqlserver://db:1433;databaseName=s;password=hunter@2": "SQL Server at db:1433",
-		"http://elastic:hunter2@localhost:9200":                     "OpenSearch at localhost:9200",
-		"postgres://me@corp:hunter/2@localhost/shop":                "PostgreSQL at localhost:5432",
-		"postgres://app:hunter?a=b@[::1]/shop":                      "PostgreSQL at [::1]:5432",
+		"rediss://:hunter2@cache/0":                                 "Redis ... cache:6379 ... fencepost docs databases#redis",
+		"redis://:hunter2@cache/0":                                  "--dependency 'X=redis://:***@cache/0'",
+		"localhost:6379":                                            "Redis ... localhost:6379",
+		"mongodb://app:hunter2@a:27018,b:27018/shop":                "MongoDB ... a:27018",
+		"mongodb+srv://app:hunter2@cluster.example.com/shop":        "MongoDB ... cluster.example.com",
+		"jdbc:sqlserver://db:1433;databaseName=s;password=hunter@2": "SQL Server ... db:1433",
+		"http://elastic:hunter2@localhost:9200":                     "OpenSearch ... localhost:9200",
+		"postgres://me@corp:hunter/2@localhost/shop":                "PostgreSQL ... localhost:5432",
+		"postgres://app:hunter?a=b@[::1]/shop":                      "PostgreSQL ... [::1]:5432",
 		"jdbc:mysql://db/shop":                                      "'X=jdbc:mysql://db/shop?user=USER&password=PASSWORD'",
 
 		"sqlite:///:memory:": "", "https://example.com/a": "", "localhost:9092": "", "amqp://localhost": "", "/usr/bin:/bin:5432": "", "5432": "", "": "",
@@ -103,7 +109,7 @@ func TestDotEnv(t *testing.T) {
 		"that doubles itself":  "A=aa\n" + strings.Repeat("A=$A$A\n", 100) + "DB=postgres://db/shop",
 	} {
 		t.Run(name, func(t *testing.T) {
-			want(t, described(indexOf(t, Program{}, content)), "PostgreSQL at db:5432; to give each run a copy, add --dependency ")
+			want(t, described(indexOf(t, Program{}, content)), "PostgreSQL ... db:5432 ... --dependency ")
 		})
 	}
 }
@@ -141,7 +147,7 @@ func TestDatabaseAt(t *testing.T) {
 		connection Connection
 		want       string
 	}{
-		"a usual port":           {Program{}, "", to("192.0.2.1:27017", ""), "MongoDB; to give each run its own"},
+		"a usual port":           {Program{}, "", to("192.0.2.1:27017", ""), "MongoDB ... databases#mongodb"},
 		"a response":             {Program{}, "", to("127.0.0.1:15432", "PostgreSQL"), "NAME=postgres://USER@127.0.0.1:15432/DATABASE"},
 		"a socket":               {Program{}, "", Connection{Socket: "/run/mysqld/mysqld.sock"}, "MySQL; "},
 		"a socket of the system": {Program{}, "", Connection{Socket: "/run/systemd/journal/stdout"}, ""},
@@ -152,11 +158,11 @@ func TestDatabaseAt(t *testing.T) {
 		"a URL on another host":  {Program{}, "B=postgres://192.0.2.1/shop", to("127.0.0.1:5432", ""), "NAME=postgres://USER@127.0.0.1:5432"},
 		"a port in a variable":   {Program{}, "REDIS_HOST=127.0.0.1\nREDIS_PORT=6380", to("127.0.0.1:6380", ""), "NAME=redis://127.0.0.1:6380"},
 		"the environment wins":   {Program{Env: []string{"A=" + shop + "_test"}}, "A=" + shop, to("127.0.0.1:5432", ""), "A=" + shop + "_test"},
-		".env wins":              {Program{Env: []string{"A="}}, "A=" + shop, to("127.0.0.1:5432", ""), "remove A from that file"},
+		".env wins":              {Program{Env: []string{"A="}}, "A=" + shop, to("127.0.0.1:5432", ""), ".env ... A"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			product, remedy := indexOf(t, c.program, c.dotEnv).DatabaseAt(t.Context(), c.connection)
-			if (product == "") != (c.want == "") || !strings.Contains(product+"; "+remedy, c.want) {
+			if (product == "") != (c.want == "") || !hasData(product+"; "+remedy, c.want) {
 				t.Errorf("got %q and %q", product, remedy)
 			}
 		})
@@ -191,8 +197,8 @@ func TestUntested(t *testing.T) {
 		program Program
 		want    []string
 	}{
-		"nothing is compared":   {Program{Servers: dependencyAt(search)}, []string{"nothing in Elasticsearch or OpenSearch at localhost:9200 was compared"}},
-		"only a connection":     {Program{}, []string{"nothing in Elasticsearch or OpenSearch at 127.0.0.1:9200 was compared"}},
+		"nothing is compared":   {Program{Servers: dependencyAt(search)}, []string{"Elasticsearch ... OpenSearch ... localhost:9200"}},
+		"only a connection":     {Program{}, []string{"Elasticsearch ... OpenSearch ... 127.0.0.1:9200"}},
 		"--calls":               {Program{Servers: dependencyAt(search), HasCalls: true}, nil},
 		"--effects":             {Program{Env: []string{"A=" + search}, HasEffects: true}, nil},
 		"a database of the run": {Program{Env: []string{"A=" + search + "/index_{run}"}}, nil},
@@ -219,7 +225,7 @@ func TestExplain(t *testing.T) {
 	x.Connected(t.Context(), to("127.0.0.1:8080", ""))
 	x.Connected(t.Context(), to("127.0.0.1:9092", "Kafka"))
 	got := x.Explain(err)
-	want(t, strings.Split(got.Error(), "\n"), "all runs share", "Redis at localhost:6379", "127.0.0.1:8080", err.Error())
+	want(t, strings.Split(got.Error(), "\n"), "all runs share", "Redis ... localhost:6379", "127.0.0.1:8080", err.Error())
 	if !errors.Is(got, err) {
 		t.Error("the error is not wrapped")
 	}

@@ -6,10 +6,12 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
+	"github.com/fencepostmq/fencepost/internal/testkit/savedtext"
 	"github.com/google/go-cmp/cmp"
 )
 
@@ -39,13 +41,12 @@ func TestNearMisses(t *testing.T) {
 		Members: []spec.Member{{Args: []string{"billing", "{broker}", "{brokers}", "{DB}", "{DB.port}", "{DB.password}"}}}, Env: []string{"USER={DB.user}"},
 		Templates: []spec.Template{{Text: "{DB.hots} {DB.hots} {registry} ${broker} ${DB.hots} /{post}/{id}/{db} {dir} {port:web} {other.host}"}},
 	}
-	want := []string{
-		"{DB.user} is not replaced: a dependency has {DB}, {DB.host}, {DB.port}, {DB.database} and {DB.password}",
-		"{broker} is not replaced: did you mean {brokers}?",
-		"{DB.hots} is not replaced: did you mean {DB.host}?",
-		"{registry} is not replaced: it needs --registry or --schema",
+	all := c.nearMisses(false)
+	if len(all) != 4 {
+		t.Fatalf("got %q, want one warning each for {DB.user}, {broker}, {DB.hots} and {registry}", all)
 	}
-	if diff := cmp.Diff(want, c.nearMisses(false)) + cmp.Diff(want[:3], c.nearMisses(true)); diff != "" {
-		t.Error(diff)
+	savedtext.Check(t, "means: none is replaced, and each names the right placeholder or the missing flag", strings.Join(all, "\n"))
+	if diff := cmp.Diff(all[:3], c.nearMisses(true)); diff != "" {
+		t.Errorf("with a registry (-want +got):\n%s", diff)
 	}
 }
