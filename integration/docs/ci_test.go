@@ -11,7 +11,7 @@ import (
 
 // TestWorkflow runs the workflow of recipes.md in a new clone of a compose project.
 func TestWorkflow(t *testing.T) {
-	tier.Need(t, tier.Full)
+	tier.Need(t, tier.Weekly)
 	t.Parallel()
 	s := newTranscript(t)
 	pg := servertest.StartPostgres(t)

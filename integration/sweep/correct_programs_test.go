@@ -154,8 +154,12 @@ var correctPrograms = []struct {
 
 const allowLateOrders = "--allow=" + lateOrders + "=unproven"
 
+// TestCorrectPrograms runs the long list before the other sweeps start. Some programs rely on their own timers: window-join really
+// loses pairs if a busy machine delays one of its topics by 200 ms.
 func TestCorrectPrograms(t *testing.T) {
-	t.Parallel()
+	if !tier.Runs(tier.Full) {
+		t.Parallel()
+	}
 	run, wait := lanes(t, wholeSweepsAtOnce)
 	defer wait()
 	for _, program := range correctPrograms {
