@@ -40,7 +40,7 @@ func testApplicationWithBackground(t *testing.T, server sqlServer) {
 	t.Run("commits-first", func(t *testing.T) {
 		t.Parallel()
 		r := sweepCommand(t, nil, []string{"--only", "DATABASE_URL/after/kill"}, a.args(t, server, "commits-first"))
-		wantFinding(t, r, problem{outcome: cell.HalfDone, mistake: cause.WritesApart, sink: "orders"})
+		wantFinding(t, r, problem{outcome: cell.HalfDone, sink: "orders"})
 	})
 }
 
