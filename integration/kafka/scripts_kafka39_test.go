@@ -13,7 +13,7 @@ import (
 
 // compareWithKafka39 compares --kafka-version 3.9 with that release. With FENCEPOST_KAFKA_39 it asks a live one, too, as in
 //
-//	KAFKA_VERSION=3.9.1 integration/kafka/start-kafka .cache/kafka-data 19192 1 \
+//	KAFKA_VERSION=3.9.2 integration/kafka/start-kafka .cache/kafka-data 19192 1 \
 //		env FENCEPOST_KAFKA_39=127.0.0.1:19192 go test ./integration/kafka -run TestResponses/3.9 -record
 func compareWithKafka39(t *testing.T) {
 	b := kafkatest.RunT(t, kafkatest.KafkaVersion("3.9"))
@@ -21,7 +21,7 @@ func compareWithKafka39(t *testing.T) {
 	if c.kafka != "" {
 		awaitAllCoordinators(t, c.kafka)
 	}
-	c.compareFile(t, "../kafka-3.9.1/old_versions", kafka39Scripts)
+	c.compareFile(t, "../kafka-3.9.2/old_versions", kafka39Scripts)
 }
 
 // kafka39Scripts use the request versions that Kafka 4 has removed.
