@@ -12,5 +12,5 @@ test('orders survive lost acks', withFencepost(lostAcks, async (kafka) => {
 
 test('without idempotence orders are duplicated', withFencepost(lostAcks, async (kafka) => {
   await place(orderProducer(kafka.bootstrapServers, { idempotent: false }), 10)
-  await expect(kafka.check()).rejects.toThrow('hold key "o-0": sent again')
+  await expect(kafka.check()).rejects.toThrow(/duplicated.*o-0/s)
 }), 30_000)

@@ -16,5 +16,5 @@ def test_orders_survive_lost_acks(fencepost):
 @lost_acks
 def test_without_idempotence_orders_are_duplicated(fencepost):
     place(order_producer(fencepost.bootstrap_servers, idempotent=False), 10)
-    with pytest.raises(AssertionError, match='hold key "o-0": sent again'):
+    with pytest.raises(AssertionError, match="(?s)duplicated.*o-0"):
         fencepost.check()

@@ -21,7 +21,7 @@ class OrderServiceTest {
   void withoutIdempotenceOrdersAreDuplicated() throws Exception {
     placeOrders(false);
     var report = assertThrows(AssertionError.class, kafka::check).getMessage();
-    assertTrue(report.contains("hold key \"o-0\": sent again without idempotence"), report);
+    assertTrue(report.contains("duplicated") && report.contains("o-0"), report);
   }
 
   private static void placeOrders(boolean idempotent) throws Exception {
