@@ -17,7 +17,7 @@ require (
 	github.com/google/go-cmp v0.7.0
 	github.com/jackc/pgx/v5 v5.10.0
 	github.com/jhump/protoreflect/v2 v2.0.1
-	github.com/klauspost/compress v1.21.1
+	github.com/klauspost/compress v1.21.0 // the version that franz-go requires, because each service with that client ships it
 	github.com/magiconair/properties v1.19.0
 	github.com/pierrec/lz4/v4 v4.2.1
 	github.com/prometheus/client_golang v1.23.2

@@ -12,7 +12,7 @@ require (
 
 require (
 	github.com/jhump/protoreflect/v2 v2.0.1 // indirect
-	github.com/klauspost/compress v1.21.1 // indirect
+	github.com/klauspost/compress v1.21.0 // indirect
 	github.com/pierrec/lz4/v4 v4.2.1 // indirect
 	github.com/twmb/avro v1.12.1 // indirect
 	github.com/twmb/franz-go v1.22.6 // indirect
