@@ -95,7 +95,11 @@ func TestDependencyCopiedRecord(t *testing.T) {
 		t.Run(design, func(t *testing.T) {
 			tier.Need(t, tier.EndToEnd)
 			t.Parallel()
-			sweepWhole(t, design, input(t), withTables(t, "thresholds.sql"), "--only=unstorable")
+			flags := []string{input(t), withTables(t, "thresholds.sql"), "--only=unstorable"}
+			if design == "sequence" { // it drops each record below its highest number, so with two partitions chance decides which rows exist
+				flags = append(flags, onePartition...)
+			}
+			sweepWhole(t, design, flags...)
 		})
 	}
 }
