@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/cell"
@@ -78,15 +79,23 @@ func TestCommandsShareTheCopy(t *testing.T) {
 	}
 }
 
-// The cells of a costly project begin without a copy.
-func TestWriteAfterFaultInCostlyProject(t *testing.T) {
+// Runs that read the project in place would share each lock on its files, here the one that the test holds.
+func TestLargeProjectIsCopied(t *testing.T) {
 	t.Parallel()
 	dir := confinedFolder(t)
-	for i := range 501 {
+	for i := range 600 {
 		writeIn(t, dir, fmt.Sprint("src/", i), "")
 	}
+	locked, err := os.Open(filepath.Join(dir, "src/0"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer locked.Close()
+	if err := syscall.Flock(int(locked.Fd()), syscall.LOCK_EX); err != nil {
+		t.Fatal(err)
+	}
 	code, r := sweepInFolder(t, dir, "--input", "orders=orders.jsonl", "--only", "offset_commit/before/kill/first", "--expect", "at-least-once",
-		"--", "sh", "-c", `[ "$FENCEPOST_CELL" = none ] || echo 1 >>spool || exit; exec ./service relay {dir}`)
+		"--", "sh", "-c", `flock --nonblock 3 3<src/0 && { [ "$FENCEPOST_CELL" = none ] || echo 1 >>spool; } && exec ./service relay {dir}`)
 	if _, err := os.Stat(filepath.Join(dir, "spool")); err == nil || code != 0 || hasNote(r, note.Refused) {
 		t.Errorf("exit code %d, %v, with the notes %v", code, err, r.Notes)
 	}

@@ -154,22 +154,13 @@ func Run(ctx context.Context, at Setting, script *Script, t trial.Trial) (*recor
 	p.Rec.Refused = p.Spec.Policy.End(p.Stage.Confined, p.Stage.Commands.Output())
 	p.Spec.Originals.EndRun()
 	fatal := cmp.Or(p.checkDatabases(ctx), p.Spec.Cluster.Err(), p.Spec.Policy.Err(), p.checkCopies())
-	if fatal == nil && p.Stage.Commands.NeedsCopy() {
-		if ctx.Err() != nil {
-			return &p.Rec, ctx.Err()
-		}
-		return Run(ctx, at, script, t)
-	}
 	return &p.Rec, cmp.Or(fatal, err)
 }
 
 // copyFor returns which copy of the program's folder a run needs.
 func copyFor(purpose trial.Purpose) workdir.Need {
-	switch purpose {
-	case trial.Learn:
+	if purpose == trial.Learn {
 		return workdir.NewCopy
-	case trial.Test, trial.Confirm:
-		return workdir.CopyIfWritten
 	}
 	return workdir.AnyCopy
 }

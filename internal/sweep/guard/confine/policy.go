@@ -141,9 +141,6 @@ func (p *Policy) allows(run *Run, to process.Destination, isCommand bool) bool {
 }
 
 func (p *Policy) refuseWrite(run *Run, to process.Destination, isCommand bool) {
-	if isPlayedAgain := run.Files.NoteRefusal(); isPlayedAgain {
-		return
-	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.refuseLocked(run, to, isCommand)

@@ -219,9 +219,6 @@ func (c *Commands) close() {
 	c.files.Close()
 }
 
-// NeedsCopy reports whether the run has to be played again, see workdir.ErrNeedsCopy.
-func (c *Commands) NeedsCopy() bool { return c.files.Err() != nil }
-
 // Output returns the end of what the commands have printed. As in Log, the paths are those of the user's folder, because the copy is soon gone.
 func (c *Commands) Output() string { return c.files.Original(c.output.String()) }
 

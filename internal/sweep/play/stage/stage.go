@@ -98,7 +98,7 @@ var errCompaction = errors.New("a sweep compares all records that the program wr
 // Open starts the broker and the proxies, and runs Setup. The caller has to close the stage unless it is nil, also if it has an error.
 func Open(ctx context.Context, c *Config) (*Stage, error) {
 	s := &Stage{Status: newStatus(ctx), config: c}
-	s.alarm = func() error { return cmp.Or(c.bypassError(), c.Launch.Protected.Err(), s.Commands.files.Err()) }
+	s.alarm = func() error { return cmp.Or(c.bypassError(), c.Launch.Protected.Err()) }
 	s.addInstances()
 	l := c.Launch
 	if l.Run = c.Name; process.ErrCannotSupervise == nil {

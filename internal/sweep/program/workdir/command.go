@@ -14,11 +14,9 @@ func (f *Files) Apply(c process.Command) process.Command {
 	if f == nil {
 		return c
 	}
-	if f.hasCopy() || f.defersCopy {
+	if f.hasCopy() {
 		// Git would write the times of the copied files to the user's index.
 		c.Env = slices.Concat([]string{"GIT_OPTIONAL_LOCKS=0"}, c.Env, f.project.snapshot.pythonEnv(c.Env))
-	}
-	if f.hasCopy() {
 		c = f.inCopy(c)
 	}
 	if f.temp != "" {

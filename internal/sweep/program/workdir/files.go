@@ -10,7 +10,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"sync/atomic"
 
 	"github.com/fencepostmq/fencepost/internal/text"
 )
@@ -21,9 +20,6 @@ type Files struct {
 	workspace *workspace
 	places    places
 	temp      string // "" if the run uses the system's
-
-	defersCopy bool // see CopyIfWritten
-	needsCopy  atomic.Bool
 }
 
 // tempName is the folder of a workspace that becomes TMPDIR. Beside it are the folders of the system's root.
@@ -38,20 +34,14 @@ const (
 	// NewCopy has a path that no other run has had. A program may write its folder into a record,
 	// and the runs without faults have to show that this value varies.
 	NewCopy
-	// CopyIfWritten is for a run that can be played again. While no run has tried to write, it only reads a costly project in place.
-	// A copy of 4,000 files takes 0.4 s of CPU, and 32 of them would double the time of a producer's sweep.
-	CopyIfWritten
 )
-
-// ErrNeedsCopy ends a run that has tried to write without a copy. It has to be played again, and then gets one.
-var ErrNeedsCopy = errors.New("the run needs a copy of the program's folder")
 
 // Open returns the files of a run, which the caller has to close. own are further directories that the run may change.
 func (p *Project) Open(need Need, own ...string) (f *Files, err error) {
 	if err := p.load(); err != nil {
 		return nil, err
 	}
-	f = &Files{project: p, places: maps.Clone(p.places), defersCopy: need == CopyIfWritten && p.mayDeferCopy()}
+	f = &Files{project: p, places: maps.Clone(p.places)}
 	if f.hasCopy() {
 		f.workspace, err = p.takeCopy(need)
 	} else {
@@ -74,31 +64,6 @@ func (p *Project) Open(need Need, own ...string) (f *Files, err error) {
 		}
 	}
 	return f, nil
-}
-
-func (p *Project) mayDeferCopy() bool {
-	if !p.options.IsConfined {
-		return false // only a gate keeps the run from writing
-	}
-	if p.wasChanged.Load() || p.wasWriteTried.Load() {
-		return false
-	}
-	return p.snapshot != nil && p.snapshot.isCostly
-}
-
-// NoteRefusal is called before a write of the run is refused. It reports whether the run ends with ErrNeedsCopy instead.
-func (f *Files) NoteRefusal() (isPlayedAgain bool) {
-	f.project.wasWriteTried.Store(true)
-	f.needsCopy.Store(f.defersCopy)
-	return f.defersCopy
-}
-
-// Err returns ErrNeedsCopy or nil.
-func (f *Files) Err() error {
-	if f != nil && f.needsCopy.Load() {
-		return ErrNeedsCopy
-	}
-	return nil
 }
 
 func (p *Project) takeCopy(need Need) (*workspace, error) {
@@ -134,10 +99,6 @@ func (f *Files) Close() {
 	}
 	if w.restore(w.root, p.snapshot.root) != nil { // as after a run that has made a folder read-only
 		Remove(w.made)
-		return
-	}
-	if p.mayDeferCopy() { // the cells will probably need no copy, and the end of the sweep would have to wait for its removal
-		p.removing.Go(func() { Remove(w.made) })
 		return
 	}
 	p.mu.Lock()
@@ -182,7 +143,7 @@ func copyFile(from, to string) error {
 	return errors.Join(err, out.Close())
 }
 
-func (f *Files) hasCopy() bool { return f != nil && f.project.snapshot != nil && !f.defersCopy }
+func (f *Files) hasCopy() bool { return f != nil && f.project.snapshot != nil }
 
 // MayChange reports whether the run may change the file at an absolute path without links.
 func (f *Files) MayChange(path string) bool { return f.places.isOpen(path) }

@@ -103,39 +103,6 @@ func TestCopiesAreReused(t *testing.T) {
 	}
 }
 
-func TestCopyIfWritten(t *testing.T) {
-	const costly = "seq 501 | xargs touch"
-	for name, c := range map[string]struct {
-		script, earlierRun string
-		isUnconfined       bool
-		isInPlace          bool
-	}{
-		"a small project":     {},
-		"a costly one":        {script: costly, earlierRun: "cat 1; mkdir __pycache__", isInPlace: true},
-		"a run has written":   {script: costly, earlierRun: "rm 1"},
-		"without confinement": {script: costly, isUnconfined: true},
-	} {
-		t.Run(name, func(t *testing.T) {
-			p, dir := newProject(t, c.script)
-			p.options.IsConfined = !c.isUnconfined
-			inRun(t, p, c.earlierRun)
-			for _, isInPlace := range []bool{c.isInPlace, false} { // after a refusal, each run gets a copy
-				f, err := p.Open(CopyIfWritten)
-				if err != nil {
-					t.Fatal(err)
-				}
-				defer f.Close()
-				if (f.Apply(process.Command{}).Dir == "") != isInPlace || f.MayChange(dir+"/1") || f.Err() != nil {
-					t.Errorf("want in place: %v; got %v", isInPlace, f.Err())
-				}
-				if f.NoteRefusal() != isInPlace || (f.Err() != nil) != isInPlace {
-					t.Errorf("in place: %v; after a refusal, got %v", isInPlace, f.Err())
-				}
-			}
-		})
-	}
-}
-
 func TestWhatIsLinked(t *testing.T) {
 	p, _ := newProject(t, `
 		large() { printf "$2" >"$1"; dd if=/dev/null of="$1" bs=1048576 seek="${3:-2}" 2>/dev/null; }

@@ -54,10 +54,7 @@ type Project struct {
 	snapshot  *snapshot // nil without a copy
 	whyNoCopy string
 
-	wasChanged    atomic.Bool
-	wasWriteTried atomic.Bool // in vain
-
-	removing sync.WaitGroup
+	wasChanged atomic.Bool
 
 	mu   sync.Mutex
 	idle []*workspace
@@ -160,10 +157,11 @@ func (p *Project) Close() {
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	var removing sync.WaitGroup
 	for _, w := range p.idle {
-		p.removing.Go(func() { Remove(w.made) })
+		removing.Go(func() { Remove(w.made) })
 	}
-	p.removing.Wait()
+	removing.Wait()
 	p.idle = nil
 }
 

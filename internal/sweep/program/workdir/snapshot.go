@@ -26,8 +26,6 @@ var (
 	maxProject = size{entries: 20_000, bytes: 100 << 20}
 	// maxToolFolder is the size above which a hidden folder or a cache is linked.
 	maxToolFolder = size{entries: 1000, bytes: 50 << 20}
-	// maxCheap is the size above which a copy is costly, see CopyIfWritten.
-	maxCheap = size{entries: 500, bytes: 20 << 20}
 
 	errTooLarge = fmt.Errorf("it has more than %d files or %d MiB", maxProject.entries, maxProject.bytes>>20)
 )
@@ -56,7 +54,6 @@ func linkTo(target string) *node { return &node{mode: fs.ModeSymlink, target: ta
 type snapshot struct {
 	root     *node
 	project  string
-	isCostly bool
 	shared   []string
 	venvs    []string // the virtual environments of Python that are linked
 	editable []string // see editableFolders
@@ -70,8 +67,6 @@ func takeSnapshot(project string, shared []string) (*snapshot, error) {
 	} else if err != nil {
 		return nil, fmt.Errorf("cannot copy the program's folder: %w", err)
 	}
-	used := maxProject.minus(room)
-	s.isCostly = used.entries > maxCheap.entries || used.bytes > maxCheap.bytes
 	readContents(project, tree)
 	for dir := project; dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
 		parent := s.listNeighbours(filepath.Dir(dir))
