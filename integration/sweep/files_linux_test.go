@@ -101,6 +101,27 @@ func TestLargeProjectIsCopied(t *testing.T) {
 	}
 }
 
+// The project is not in /tmp, where the test's own directories are.
+func TestSharedTempDirectoryIsKept(t *testing.T) {
+	tier.Need(t, tier.EndToEnd)
+	t.Parallel()
+	dir, err := os.MkdirTemp("/var/tmp", "project")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer os.RemoveAll(dir)
+	shared := confinedFolder(t)
+	file := writeIn(t, shared, "inbox/1", "o-1\n")
+	code, r := sweepInFolder(t, dir, "--list", "--", "sh", "-c", "cd "+shared+"; "+shipper(t))
+	if _, err := os.Stat(file); err != nil || code != 2 || !strings.Contains(r.Error, "--may-write "+filepath.Dir(file)) {
+		t.Errorf("exit code %d, %v: %s", code, err, r.Error)
+	}
+	code, r = sweepInFolder(t, dir, "--only", "produce/*/retriable/first", "--", "sh", "-c", `cd "$TMPDIR" && mkdir inbox && echo o-1 >inbox/1 && `+shipper(t))
+	if code != 0 || len(r.Cells) == 0 {
+		t.Errorf("with a spool in TMPDIR: exit code %d after %d cells: %s", code, len(r.Cells), r.Error)
+	}
+}
+
 func TestRefusedWrites(t *testing.T) {
 	t.Parallel()
 	const thenServe = "; exec ./service relay {dir}" // it writes a record again after the kill

@@ -2,6 +2,7 @@ package workdir
 
 import (
 	"os"
+	"runtime"
 	"slices"
 	"strings"
 
@@ -19,12 +20,18 @@ func (f *Files) Apply(c process.Command) process.Command {
 		c.Env = slices.Concat([]string{"GIT_OPTIONAL_LOCKS=0"}, c.Env, f.project.snapshot.pythonEnv(c.Env))
 		c = f.inCopy(c)
 	}
-	if f.temp != "" {
-		const java = "JAVA_TOOL_OPTIONS" // of two options, the later one wins
-		options := strings.TrimSpace("-Djava.io.tmpdir=" + f.temp + " " + valueOf(java, c.Env))
-		c.Env = slices.Concat([]string{"TMPDIR=" + f.temp}, c.Env, []string{java + "=" + options})
-	}
+	c.Env = f.withTemp(c.Env)
 	return c
+}
+
+// withTemp points a command at the run's temp directory, unless the user has chosen another one for it.
+func (f *Files) withTemp(env []string) []string {
+	if runtime.GOOS == "windows" {
+		return append([]string{"TMPDIR=" + f.temp, "TMP=" + f.temp, "TEMP=" + f.temp}, env...)
+	}
+	const java = "JAVA_TOOL_OPTIONS" // a JVM ignores TMPDIR. Of two options, the later one wins
+	options := strings.TrimSpace("-Djava.io.tmpdir=" + f.temp + " " + valueOf(java, env))
+	return slices.Concat([]string{"TMPDIR=" + f.temp}, env, []string{java + "=" + options})
 }
 
 func valueOf(name string, env []string) string {

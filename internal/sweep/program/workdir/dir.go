@@ -5,10 +5,10 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"sync"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/program/process"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
@@ -23,13 +23,21 @@ var (
 
 // Make creates the directory of a run. Its path needs no quotes in a shell line, nor in a URL.
 func Make() (string, error) {
-	parent := os.TempDir()
-	if text.NeedsShellQuotes(parent) && process.ErrCannotSupervise == nil {
+	if text.NeedsShellQuotes(os.TempDir()) {
+		return makeTemp()
+	}
+	return makeIn(os.TempDir())
+}
+
+// makeTemp creates the temp directory of a run. It prefers /tmp, because the path of a unix socket is limited to about 100 bytes,
+// and the user's temp directory on macOS takes half of them.
+func makeTemp() (string, error) {
+	if runtime.GOOS != "windows" {
 		if dir, err := makeIn("/tmp"); err == nil {
 			return dir, nil
 		}
 	}
-	return makeIn(parent)
+	return makeIn(os.TempDir())
 }
 
 func makeIn(parent string) (string, error) {

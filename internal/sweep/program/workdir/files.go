@@ -17,13 +17,10 @@ import (
 // Files are those of one run. Nil Files leave a run in the user's folder.
 type Files struct {
 	project   *Project
-	workspace *workspace
+	workspace *workspace // nil without a copy
 	places    places
-	temp      string // "" if the run uses the system's
+	temp      string // see makeTemp
 }
-
-// tempName is the folder of a workspace that becomes TMPDIR. Beside it are the folders of the system's root.
-const tempName = "run-tmp"
 
 // A Need says which copy a run gets.
 type Need int
@@ -42,28 +39,27 @@ func (p *Project) Open(need Need, own ...string) (f *Files, err error) {
 		return nil, err
 	}
 	f = &Files{project: p, places: maps.Clone(p.places)}
+	if f.temp, err = makeTemp(); err != nil {
+		return nil, err
+	}
 	if f.hasCopy() {
-		f.workspace, err = p.takeCopy(need)
-	} else {
-		f.workspace, err = newWorkspace(new(node), nil)
-	}
-	if err != nil {
-		return nil, fmt.Errorf("cannot copy the program's folder for a run: %w", err)
-	}
-	w := f.workspace
-	for _, dir := range realPaths(append(own, w.root)...) {
-		f.places[dir] = true
-	}
-	// A JVM does not read TMPDIR, and takes /tmp.
-	hasTemp := p.places.isOpen(realPath(os.TempDir())) && p.places.isOpen(realPath("/tmp"))
-	if p.options.IsConfined && !hasTemp {
-		f.temp = filepath.Join(w.root, tempName)
-		if err := os.Mkdir(f.temp, 0o700); err != nil {
-			f.Close()
-			return nil, err
+		if f.workspace, err = p.takeCopy(need); err != nil {
+			Remove(f.temp)
+			return nil, fmt.Errorf("cannot copy the program's folder for a run: %w", err)
 		}
 	}
+	for _, dir := range append(realPaths(own...), f.directories()...) {
+		f.places[dir] = true
+	}
 	return f, nil
+}
+
+// directories returns the run's temp directory and the root of its copy, without links.
+func (f *Files) directories() []string {
+	if !f.hasCopy() {
+		return realPaths(f.temp)
+	}
+	return realPaths(f.temp, f.workspace.root)
 }
 
 func (p *Project) takeCopy(need Need) (*workspace, error) {
@@ -79,7 +75,7 @@ func (p *Project) takeCopy(need Need) (*workspace, error) {
 }
 
 func (p *Project) noteChange(path string) {
-	if filepath.Base(path) != tempName && !IsHousekeeping(path) {
+	if !IsHousekeeping(path) {
 		p.wasChanged.Store(true)
 	}
 }
@@ -89,11 +85,11 @@ func (f *Files) Close() {
 	if f == nil {
 		return
 	}
-	p, w := f.project, f.workspace
+	Remove(f.temp)
 	if !f.hasCopy() {
-		Remove(w.made)
 		return
 	}
+	p, w := f.project, f.workspace
 	if err := f.saveShared(); err != nil {
 		p.options.Warn(text.Printable("--may-write: " + err.Error()))
 	}
@@ -146,15 +142,18 @@ func copyFile(from, to string) error {
 func (f *Files) hasCopy() bool { return f != nil && f.project.snapshot != nil }
 
 // MayChange reports whether the run may change the file at an absolute path without links.
-func (f *Files) MayChange(path string) bool { return f.places.isOpen(path) }
+func (f *Files) MayChange(path string) bool { return f.places.isOpen(path) || isNeededByTool(path) }
 
 // Owns reports whether a path is in the run's copy or in its temp folder. Otherwise it returns the path by which the user knows the file.
 func (f *Files) Owns(path string) (outside string, isOwn bool) {
-	if f == nil || !contains(f.workspace.root, filepath.Clean(path)) {
+	isInside := func(path string) bool {
+		return slices.ContainsFunc(f.directories(), func(dir string) bool { return contains(dir, path) })
+	}
+	if f == nil || !isInside(filepath.Clean(path)) {
 		return path, false
 	}
 	path = realPath(path)
-	return path, contains(f.workspace.root, path)
+	return path, isInside(path)
 }
 
 // Original returns a text in which the paths of the copy are those of the user's folder.

@@ -176,25 +176,32 @@ func TestMayWrite(t *testing.T) {
 func TestMayChange(t *testing.T) {
 	cache := realPath(t.TempDir())
 	t.Setenv("XDG_CACHE_HOME", cache)
-	t.Run("a project in the temp folder", func(t *testing.T) {
+	t.Run("the run's own files", func(t *testing.T) {
 		p, dir := newProject(t, "", "coverage", "..")
-		f := open(t, p)
+		f, other := open(t, p), open(t, p)
 		defer f.Close()
-		cmd := f.Apply(process.Command{Env: []string{"JAVA_TOOL_OPTIONS=-Xmx1g"}})
-		temp := valueOf("TMPDIR", cmd.Env)
-		want(t, valueOf("JAVA_TOOL_OPTIONS", cmd.Env), "-Djava.io.tmpdir="+temp+" -Xmx1g")
+		defer other.Close()
+		cmd := f.Apply(process.Command{})
 		for path, isOpen := range map[string]bool{
-			cmd.Dir + "/a": true, temp + "/a": true, cache + "/a": true, "/dev/null": true, dir + "/coverage/a": true, dir + "-2/a": true,
-			dir + "/a": false, dir + "/coverage2": false, realPath(os.TempDir()) + "/a": false, "/etc/hosts": false,
+			cmd.Dir + "/a": true, realPath(tempOf(f)) + "/a": true, cache + "/a": true, "/dev/null": true, "/dev/shm/a": true, dir + "/coverage/a": true, dir + "-2/a": true,
+			dir + "/a": false, dir + "/coverage2": false, realPath(tempOf(other)) + "/a": false, "/etc/hosts": false,
 		} {
 			if f.MayChange(path) != isOpen {
 				t.Errorf("%s: want %v", path, isOpen)
 			}
 		}
 	})
-	t.Run("a project elsewhere", func(t *testing.T) {
-		if all := placesAround("/srv/app", nil, true); !all.isOpen(realPath(os.TempDir())+"/a") || all.isOpen("/srv/a") {
-			t.Errorf("got %v", all)
+	t.Run("shared directories", func(t *testing.T) {
+		t.Setenv("TMPDIR", cache+"/tmp")
+		f := &Files{places: placesAround("/srv/app", nil, true)}
+		for path, isOpen := range map[string]bool{
+			realPath("/tmp/a"): false, realPath("/var/tmp/a"): false, cache + "/tmp/a": false, "/srv/a": false,
+			"/tmp/.java_pid41": true, "/tmp/.java_pid41.tmp": true, "/tmp/.attach_pid41": true, "/tmp/.java_pid41/a": false,
+			"/repo/.locks": true, "/repo/.locks/artifact~g~a~jar~1.lock": true, "/repo/.locks/a": false, "/repo/g/a/1/a-1.jar": false,
+		} {
+			if f.MayChange(path) != isOpen {
+				t.Errorf("%s: want %v", path, isOpen)
+			}
 		}
 	})
 	t.Run("the whole project", func(t *testing.T) {
@@ -205,6 +212,44 @@ func TestMayChange(t *testing.T) {
 			t.Error("the run does not work in the folder itself")
 		}
 	})
+}
+
+func tempOf(f *Files) string { return valueOf("TMPDIR", f.Apply(process.Command{}).Env) }
+
+func TestEachRunHasItsOwnTempDirectory(t *testing.T) {
+	for name, o := range map[string]Options{"confined": {IsConfined: true}, "not confined": {}, "without a copy": {MayWrite: []string{"."}}} {
+		t.Run(name, func(t *testing.T) {
+			t.Chdir(t.TempDir())
+			t.Setenv("TMPDIR", t.TempDir())
+			p := NewProject(o)
+			defer p.Close()
+			f, other := open(t, p), open(t, p)
+			defer other.Close()
+			temp := tempOf(f)
+			if filepath.Dir(temp) != "/tmp" || temp == tempOf(other) {
+				t.Errorf("two runs have %s and %s", temp, tempOf(other))
+			}
+			cmd := f.Apply(process.Command{Env: []string{"JAVA_TOOL_OPTIONS=-Xmx1g", "TMPDIR=/chosen"}})
+			want(t, valueOf("JAVA_TOOL_OPTIONS", cmd.Env), "-Djava.io.tmpdir="+temp+" -Xmx1g")
+			want(t, valueOf("TMPDIR", cmd.Env), "/chosen")
+			shell(t, temp, "touch spool")
+			f.Close()
+			if _, err := os.Stat(temp); err == nil {
+				t.Errorf("%s is left", temp)
+			}
+		})
+	}
+}
+
+func TestRefusalOpensNoMoreThanNeeded(t *testing.T) {
+	p, _ := newProject(t, "")
+	open(t, p).Close()
+	temp := realPath("/var/tmp")
+	for file, opened := range map[string]string{temp + "/app.log": temp + "/app.log", temp + "/inbox/1": temp + "/inbox", "/srv/logs/a": "/srv/logs"} {
+		if got := p.ExplainRefusal(file); !strings.HasSuffix(got, "--may-write "+opened) {
+			t.Errorf("want %s: %s", opened, got)
+		}
+	}
 }
 
 func TestAbsolutePaths(t *testing.T) {

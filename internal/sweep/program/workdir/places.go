@@ -14,9 +14,12 @@ import (
 type places map[string]bool
 
 func placesAround(project string, named []string, hasCopy bool) places {
-	all := places{"/dev": true, "/proc": true}
-	for _, dir := range append(tempFolders(), cacheFolders()...) {
-		all[dir] = !contains(dir, project) // the project's neighbours are the user's files, too
+	all := places{}
+	for _, dir := range tempFolders() {
+		all[dir] = false // even inside the cache directory
+	}
+	for _, dir := range append(cacheFolders(), realPaths("/dev", "/dev/shm", "/proc")...) {
+		all[dir] = true
 	}
 	all[project] = false
 	for _, path := range named {
@@ -86,6 +89,18 @@ func contains(dir, path string) bool {
 func isHomeOrAbove(dir string) bool {
 	home, err := os.UserHomeDir()
 	return dir == "/" || err == nil && contains(dir, realPath(home))
+}
+
+var (
+	// jvmAttach matches the files through which an agent, such as Mockito's, attaches to a JVM. They ignore java.io.tmpdir.
+	jvmAttach = text.Regexp(`^/tmp/\.(?:java|attach)_pid\d+(?:\.tmp)?$`)
+	// mavenLock matches the directory of locks in Maven's local repository, and its files. Maven takes them even to read offline.
+	mavenLock = text.Regexp(`/\.locks(?:/(?:artifact|metadata)~[^/]+\.lock)?$`)
+)
+
+// isNeededByTool reports whether a file holds none of the user's data, and a tool fails unless it may write the file.
+func isNeededByTool(path string) bool {
+	return jvmAttach().MatchString(path) || mavenLock().MatchString(path)
 }
 
 // housekeeping matches what Python, Node's tools, npm, Go and a JVM write for themselves. They all go on without it.

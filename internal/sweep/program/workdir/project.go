@@ -168,7 +168,8 @@ func (p *Project) Close() {
 // ExplainRefusal says why a run may not change a file, and which flag allows that.
 func (p *Project) ExplainRefusal(file string) string {
 	hasCopy, opened := p.snapshot != nil, filepath.Dir(file)
-	if isHomeOrAbove(opened) || hasCopy && contains(opened, p.dir) {
+	holdsProject := hasCopy && contains(opened, p.dir)
+	if isHomeOrAbove(opened) || holdsProject || slices.Contains(tempFolders(), opened) {
 		opened = file // the folder would open far too much
 	}
 	allow := "to let each run change your real files there, add --may-write " + text.ShellWord(opened)
@@ -179,6 +180,9 @@ func (p *Project) ExplainRefusal(file string) string {
 		return fmt.Sprintf("refused a write to %s, which is your own file and not the run's copy. The program reaches that file through a link, "+
 			"or by an absolute path that is in no argument or variable. If a build writes the file, build before the sweep. If the path is in a .env file, name that with --env-file. "+
 			"Otherwise use a relative path; or, %s", file, allow)
+	}
+	if slices.ContainsFunc(tempFolders(), func(dir string) bool { return contains(dir, file) }) {
+		return fmt.Sprintf("refused a write to %s, because the shared temp directory is read-only. Let the program use the run's own, which is in TMPDIR; or, %s", file, allow)
 	}
 	return fmt.Sprintf("refused a write to %s, which is not in the run's own folders. Give the program a path in its folder or below {dir}; or, %s", file, allow)
 }
