@@ -114,6 +114,28 @@ func TestWhatIsLinked(t *testing.T) {
 	want(t, inRun(t, p, "find . -type f -links +1"), "")
 }
 
+func TestLargeHiddenFolderWithoutConfinement(t *testing.T) {
+	t.Run("is copied unless it is a cache", func(t *testing.T) {
+		p, dir := newProject(t, `mkdir -p .outbox .gradle .tagged .git; touch .tagged/CACHEDIR.TAG; for d in .outbox .gradle .tagged; do (cd $d; seq 1003 | xargs touch); done`)
+		p.options.IsConfined = false
+		want(t, inRun(t, p, "rm .outbox/*; find . -type l | LC_ALL=C sort"), "./.git ./.gradle ./.tagged")
+		want(t, shell(t, dir, "ls .outbox | wc -l"), "1003")
+	})
+	const tooLarge = "mkdir .outbox; for f in a b; do dd if=/dev/null of=.outbox/$f bs=1048576 seek=51 2>/dev/null; done"
+	t.Run("stops the command above the limits", func(t *testing.T) {
+		p, dir := newProject(t, tooLarge)
+		p.options.IsConfined = false
+		if _, err := p.Open(AnyCopy); err == nil || !strings.Contains(err.Error(), "counting "+dir+"/.outbox") {
+			t.Errorf("got %v", err)
+		}
+	})
+	t.Run("is shared with --may-write", func(t *testing.T) {
+		p, _ := newProject(t, tooLarge, ".outbox")
+		p.options.IsConfined = false
+		want(t, inRun(t, p, "find . -type l"), "./.outbox")
+	})
+}
+
 func TestVirtualEnvironment(t *testing.T) {
 	p, _ := newProject(t, `site=.venv/lib/python3.12/site-packages; mkdir -p src $site; touch .venv/pyvenv.cfg; printf 'import os\n/usr/lib\n%s' "$PWD/src" >$site/app.pth`)
 	f := open(t, p)
@@ -144,9 +166,10 @@ func TestNoCopy(t *testing.T) {
 			var warnings []string
 			unconfined := NewProject(Options{Warn: func(warning string) { warnings = append(warnings, warning) }})
 			defer unconfined.Close()
-			open(t, unconfined).Close()
-			if !strings.Contains(fmt.Sprint(warnings), c.why) {
-				t.Errorf("without confinement, got the warnings %q", warnings)
+			free, err := unconfined.Open(AnyCopy)
+			free.Close()
+			if isTooLarge := c.script != ""; (err != nil) != isTooLarge || !strings.Contains(fmt.Sprint(err, warnings), c.why) {
+				t.Errorf("without confinement, got %v, and the warnings %q", err, warnings)
 			}
 		})
 	}

@@ -105,12 +105,16 @@ func (p *Project) takeSnapshot() (err error) {
 	if err := p.findShared(); err != nil {
 		return fmt.Errorf("--may-write: %w", err)
 	}
-	p.snapshot, err = takeSnapshot(p.dir, p.shared)
-	if errors.Is(err, errTooLarge) {
-		p.whyNoCopy = err.Error()
-		return nil
+	p.snapshot, err = takeSnapshot(p.dir, p.shared, p.options.IsConfined)
+	if !errors.Is(err, errTooLarge) {
+		return err
 	}
-	return err
+	if !p.options.IsConfined {
+		return errors.New(text.Printable(fmt.Sprintf("cannot copy %s for each run, because %v. Without confinement, the runs could change your own files. "+
+			"Run the command in a smaller directory, or add --may-write PATH for a large directory that all runs may share and change", p.dir, err)))
+	}
+	p.whyNoCopy = err.Error()
+	return nil
 }
 
 func (p *Project) findShared() error {

@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -24,7 +25,7 @@ func (s size) minus(o size) size { return size{s.entries - o.entries, s.bytes - 
 var (
 	// maxProject is the size above which a project gets no copy.
 	maxProject = size{entries: 20_000, bytes: 100 << 20}
-	// maxToolFolder is the size above which a hidden folder or a cache is linked.
+	// maxToolFolder is the size above which a hidden folder or a cache may be linked, see listSubfolder.
 	maxToolFolder = size{entries: 1000, bytes: 50 << 20}
 
 	errTooLarge = fmt.Errorf("it has more than %d files or %d MiB", maxProject.entries, maxProject.bytes>>20)
@@ -52,19 +53,24 @@ func linkTo(target string) *node { return &node{mode: fs.ModeSymlink, target: ta
 
 // A snapshot has the project at its absolute path. The folders above it have links to all else, so that ../shared is there.
 type snapshot struct {
-	root     *node
-	project  string
-	shared   []string
-	venvs    []string // the virtual environments of Python that are linked
-	editable []string // see editableFolders
+	root        *node
+	project     string
+	shared      []string
+	isConfined  bool     // a run cannot write through a link
+	copiedLarge string   // the last large hidden folder that has to be copied, or ""
+	venvs       []string // the virtual environments of Python that are linked
+	editable    []string // see editableFolders
 }
 
-func takeSnapshot(project string, shared []string) (*snapshot, error) {
-	s, room := &snapshot{project: project, shared: shared}, maxProject
+func takeSnapshot(project string, shared []string, isConfined bool) (*snapshot, error) {
+	s, room := &snapshot{project: project, shared: shared, isConfined: isConfined}, maxProject
 	tree, err := s.listFolder(project, false, &room)
-	if errors.Is(err, errTooLarge) {
+	switch {
+	case errors.Is(err, errTooLarge) && s.copiedLarge != "":
+		return nil, fmt.Errorf("%w, counting %s", err, s.copiedLarge)
+	case errors.Is(err, errTooLarge):
 		return nil, err
-	} else if err != nil {
+	case err != nil:
 		return nil, fmt.Errorf("cannot copy the program's folder: %w", err)
 	}
 	readContents(project, tree)
@@ -169,19 +175,36 @@ func (s *snapshot) listSubfolder(dir string, mode fs.FileMode, isBuilt bool, roo
 		return linkTo(dir), nil
 	}
 	isBuilt = isBuilt || name == "target" && has(filepath.Dir(dir), "pom.xml")
-	isOfTool := name[0] == '.' || has(dir, "CACHEDIR.TAG") // such as .terraform, and the target of Cargo
-	given := *room
-	if isOfTool {
-		given = size{min(room.entries, maxToolFolder.entries), min(room.bytes, maxToolFolder.bytes)}
+	isCache := slices.Contains(knownCaches, name) || has(dir, "CACHEDIR.TAG") // as in the target of Cargo
+	if name[0] != '.' && !isCache {
+		return s.listWithin(*room, dir, mode, isBuilt, room)
 	}
-	left := given
-	folder, err := s.listFolder(dir, isBuilt, &left)
-	if isOfTool && errors.Is(err, errTooLarge) {
+	limit := size{min(room.entries, maxToolFolder.entries), min(room.bytes, maxToolFolder.bytes)}
+	folder, err := s.listWithin(limit, dir, mode, isBuilt, room)
+	switch {
+	case !errors.Is(err, errTooLarge):
+		return folder, err
+	case isCache || s.isConfined:
 		return linkTo(dir), nil
-	} else if err != nil {
+	}
+	// It may be a spool such as .outbox, and nothing would keep a run from deleting the user's files through a link.
+	folder, err = s.listWithin(*room, dir, mode, isBuilt, room)
+	s.copiedLarge = dir
+	return folder, err
+}
+
+// knownCaches are the hidden folders that belong to a build tool, a package manager, an editor or version control.
+var knownCaches = strings.Fields(`.angular .bundle .cache .ccls-cache .dart_tool .devenv .direnv .gradle .hg .idea .jj .m2 .mypy_cache .next .nox .npm .nuxt .nx
+	.parcel-cache .pixi .pnpm-store .pytest_cache .ruff_cache .svelte-kit .svn .terraform .terragrunt-cache .tox .turbo .vs .yarn`)
+
+// listWithin lists a folder that fits into limit, and then takes its size from room.
+func (s *snapshot) listWithin(limit size, dir string, mode fs.FileMode, isBuilt bool, room *size) (*node, error) {
+	left := limit
+	folder, err := s.listFolder(dir, isBuilt, &left)
+	if err != nil {
 		return nil, err
 	}
-	*room = room.minus(given.minus(left))
+	*room = room.minus(limit.minus(left))
 	folder.mode = fs.ModeDir | mode.Perm() | 0o700
 	return folder, nil
 }
