@@ -122,6 +122,23 @@ func TestSharedTempDirectoryIsKept(t *testing.T) {
 	}
 }
 
+func TestMayWriteNewDirectoryWithDot(t *testing.T) {
+	tier.Need(t, tier.EndToEnd)
+	t.Parallel()
+	for name, flags := range map[string][]string{"a flag": {"--may-write", ".nyc_output/"}, "a scenario file": {"--scenario", "coverage.yaml"}} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			dir := confinedFolder(t)
+			writeIn(t, dir, "inbox/1", "o-1\n")
+			writeIn(t, dir, "coverage.yaml", "sweep: {may-write: .nyc_output/}")
+			code, r := sweepInFolder(t, dir, append(flags, "--list", "--", "sh", "-c", "mkdir -p .nyc_output && touch .nyc_output/out.json && "+shipper(t))...)
+			if _, err := os.Stat(filepath.Join(dir, ".nyc_output/out.json")); err != nil || code != 0 {
+				t.Errorf("exit code %d, %v: %s", code, err, r.Error)
+			}
+		})
+	}
+}
+
 func TestRefusedWrites(t *testing.T) {
 	t.Parallel()
 	const thenServe = "; exec ./service relay {dir}" // it writes a record again after the kill

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"path/filepath"
 	"regexp"
+	"strings"
 
 	"github.com/fencepostmq/fencepost/internal/recordfile"
 	"github.com/fencepostmq/fencepost/internal/sweep"
@@ -147,5 +148,9 @@ func (f *Flag) InDir(dir, value string) string {
 	if f.Absolute {
 		dir, _ = filepath.Abs(dir)
 	}
-	return m[1] + filepath.Join(dir, value[len(m[1]):])
+	joined := m[1] + filepath.Join(dir, value[len(m[1]):])
+	if strings.HasSuffix(value, "/") {
+		joined += "/" // it tells --may-write that a missing path is a directory
+	}
+	return joined
 }

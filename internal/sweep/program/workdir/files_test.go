@@ -181,6 +181,7 @@ func TestMayWrite(t *testing.T) {
 		{"new.csv", "echo 1 >>new.csv", "cat new.csv", "1 1"},
 		{"logs/new.log", "mkdir -p logs; echo 1 >>logs/new.log", "cat logs/new.log", "1 1"},
 		{"coverage", "mkdir -p coverage; echo 1 >>coverage/a", "cat coverage/a", "1 1"},
+		{".nyc_output/", "mkdir -p .nyc_output; echo 1 >>.nyc_output/a", "cat .nyc_output/a", "1 1"},
 		{"../beside.csv", "echo 1 >>../beside.csv", "cat ../beside.csv", "1 1"},
 		{"old.csv", "cat old.csv old.csv >new; mv new old.csv", "cat old.csv", "0 0 0 0"},
 		{"coverage", "rm -r coverage; mkdir -p coverage/html; echo 1 >coverage/html/a", "cat coverage/html/a", "1"},

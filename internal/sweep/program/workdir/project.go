@@ -133,7 +133,7 @@ func (p *Project) findShared() error {
 		if !isLinked {
 			continue
 		}
-		if err := prepareShared(path); err != nil {
+		if err := prepareShared(path, p.options.MayWrite[i]); err != nil {
 			return err
 		}
 	}
@@ -141,11 +141,11 @@ func (p *Project) findShared() error {
 }
 
 // prepareShared creates the folder of a path that does not exist. Through a link that leads nowhere, a program can create only a file.
-func prepareShared(path string) error {
+func prepareShared(path, typed string) error {
 	if _, err := os.Lstat(path); err == nil {
 		return nil
 	}
-	if isFile := strings.Contains(filepath.Base(path), "."); isFile {
+	if isFile := strings.Contains(filepath.Base(path), ".") && !strings.HasSuffix(typed, "/"); isFile {
 		path = filepath.Dir(path)
 	}
 	return os.MkdirAll(path, 0o777)
