@@ -82,7 +82,16 @@ var fileCalls = []fileCall{
 	{198, 15, []operand{{altersName, none, 0, none}}},                             // lremovexattr
 	{199, 16, []operand{{alters, 0, none, none}}},                                 // fremovexattr
 	{466, 466, []operand{{alters, 0, 1, 2}}},                                      // removexattrat
+	{469, 469, []operand{{alters, 0, 1, 4}}},                                      // file_setattr
+	{16, 29, []operand{{alters, 0, none, none}}},                                  // ioctl, with one of alteringRequests
 }
+
+// alteringRequests are those with which chattr changes a file that is only open for reading:
+// FS_IOC_SETFLAGS, FS_IOC_FSSETXATTR, FS_IOC_SETVERSION and EXT4_IOC_SETVERSION.
+var alteringRequests = []uint32{0x40086602, 0x401c5820, 0x40087602, 0x40086604}
+
+// argumentSize is that of each argument in struct seccomp_data. Both architectures have the low half first.
+const argumentSize = 8
 
 func (f fileCall) number() int {
 	if runtime.GOARCH == "arm64" {
@@ -101,15 +110,27 @@ func (f fileCall) filter() []unix.SockFilter {
 	if f.number() == none {
 		return nil
 	}
+	if f.number() == unix.SYS_IOCTL {
+		return ioctlFilter()
+	}
 	first := f.operands[0]
 	if first.effect != opens || first.flags == none {
 		return []unix.SockFilter{{Code: jumpIfEqual, K: uint32(f.number()), Jf: 1}, stopCall}
 	}
-	const argumentSize = 8 // both architectures have the low half first
 	return []unix.SockFilter{
 		{Code: jumpIfEqual, K: uint32(f.number()), Jf: 4},
 		{Code: load, K: uint32(argumentsAt + first.flags*argumentSize)},
 		{Code: jumpIfAny, K: unix.O_WRONLY | unix.O_RDWR | unix.O_TRUNC | unix.O_CREAT, Jf: 1},
 		stopCall, allowCall,
 	}
+}
+
+// ioctlFilter stops only alteringRequests, because terminals and sockets need the others all the time.
+func ioctlFilter() []unix.SockFilter {
+	body := []unix.SockFilter{{Code: load, K: argumentsAt + argumentSize}}
+	for _, request := range alteringRequests {
+		body = append(body, unix.SockFilter{Code: jumpIfEqual, K: request, Jf: 1}, stopCall)
+	}
+	body = append(body, allowCall)
+	return append([]unix.SockFilter{{Code: jumpIfEqual, K: unix.SYS_IOCTL, Jf: uint8(len(body))}}, body...)
 }

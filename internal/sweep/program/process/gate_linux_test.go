@@ -125,6 +125,38 @@ func TestGateGuardsFiles(t *testing.T) {
 	}
 }
 
+// The gate decides before the kernel does, so the test needs neither these calls nor a file system with attributes.
+func TestGateGuardsAttributes(t *testing.T) {
+	dir, _ := filepath.EvalSymlinks(t.TempDir())
+	file := must(os.Open(dir))
+	defer file.Close()
+	var asked atomic.Value
+	g := openGate(t, func(_ *Gate, to Destination) bool {
+		asked.Store(to.File)
+		return false
+	})
+	defer g.Close()
+	const setExtended = 0x401c5820 // FS_IOC_FSSETXATTR
+	for name, c := range map[string]struct {
+		number, argument uintptr
+		want             string
+	}{
+		"file_setattr": {unix.SYS_FILE_SETATTR, 0, dir},
+		"chattr +d":    {unix.SYS_IOCTL, unix.FS_IOC_SETFLAGS, dir},
+		"chattr -p":    {unix.SYS_IOCTL, setExtended, dir},
+		"lsattr":       {unix.SYS_IOCTL, unix.FS_IOC_GETFLAGS, ""},
+	} {
+		asked.Store("")
+		err := g.call(func() error {
+			_, _, errno := unix.Syscall6(c.number, file.Fd(), c.argument, 0, 0, unix.AT_EMPTY_PATH, 0)
+			return errno
+		})
+		if asked.Load() != c.want || errors.Is(err, unix.EACCES) != (c.want != "") {
+			t.Errorf("%s: got %v, after a question about %q", name, err, asked.Load())
+		}
+	}
+}
+
 func TestGateGuardsSockets(t *testing.T) {
 	g := openGate(t, func(*Gate, Destination) bool { return false })
 	defer g.Close()
