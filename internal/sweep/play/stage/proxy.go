@@ -2,6 +2,7 @@ package stage
 
 import (
 	"context"
+	"net"
 	"net/netip"
 	"slices"
 	"strconv"
@@ -15,6 +16,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trace"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
+	"github.com/fencepostmq/fencepost/internal/sweep/program/process"
 )
 
 // A Proxy is a server other than the broker, as a Dependency.
@@ -63,7 +65,7 @@ func (s *Stage) startProxy(server *dependency.Server) (*Proxy, error) {
 		HasCommands: c.hasCommands(),
 		ThinsCalls:  c.ThinsCalls,
 		Connections: s.connections,
-		Listen:      s.Commands.machine.Listen,
+		Listen:      func() (net.Listener, error) { return s.listenFor(server) },
 		Stub:        s.Commands.machine.Stub(p.name),
 		Observe:     func(call dependency.Call) { p.observe(s.Kafka.Trace, call) },
 	})
@@ -73,6 +75,15 @@ func (s *Stage) startProxy(server *dependency.Server) (*Proxy, error) {
 	p.Calls, p.Kind = calls, calls.Server().Kind()
 	calls.Ignore(c.Polls[p.name])
 	return p, nil
+}
+
+// listenFor opens a port of a proxy. The proxy of a database lends the sweep's login to its clients, so it keeps out other users where it can.
+func (s *Stage) listenFor(server *dependency.Server) (net.Listener, error) {
+	l, err := s.Commands.machine.Listen()
+	if isConfined := s.config.Policy != nil; err == nil && isConfined && server.HasCopies() {
+		l = process.ForOwnUser(l)
+	}
+	return l, err
 }
 
 func (s *Stage) linkClones() {

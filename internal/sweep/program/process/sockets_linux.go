@@ -50,8 +50,11 @@ func dumpSockets(kind uint16, request any, each func(message []byte)) bool {
 
 // readTCPSockets prefers sock_diag. The files in /proc cost ten times as much, because they also print the thousands of closed connections that a
 // sweep leaves in TIME_WAIT. They remain for a kernel without that interface.
-func readTCPSockets() []connection {
-	if all, ok := diagConnections(openStates); ok {
+func readTCPSockets() []connection { return readTCPSocketsAt(0) }
+
+// readTCPSocketsAt may leave out the sockets with another local port, unless the port is 0.
+func readTCPSocketsAt(port uint16) []connection {
+	if all, ok := diagConnections(port); ok {
 		return all
 	}
 	return procConnections()
@@ -66,17 +69,21 @@ const tcpDiagGetSock = 18
 
 // A tcpDiagRequest is struct inet_diag_req.
 type tcpDiagRequest struct {
-	_      [52]byte // select a single socket
-	states uint32
-	_      uint32
+	_         [4]byte
+	localPort [2]byte  // big-endian; 0 for all
+	_         [46]byte // the rest of a socket's id
+	states    uint32
+	_         uint32
 }
 
 // openStates has a bit for each state but TIME_WAIT.
 const openStates = (1<<(stateClosing+1) - 1) &^ (1 << stateTimeWait)
 
-func diagConnections(states uint32) (all []connection, ok bool) {
-	const family, state, localPort, remotePort, localIP, remoteIP, inodeAt, size = 0, 1, 4, 6, 8, 24, 68, 72 // in struct inet_diag_msg
-	ok = dumpSockets(tcpDiagGetSock, tcpDiagRequest{states: states}, func(m []byte) {
+func diagConnections(port uint16) (all []connection, ok bool) {
+	const family, state, localPort, remotePort, localIP, remoteIP, userAt, inodeAt, size = 0, 1, 4, 6, 8, 24, 64, 68, 72 // in struct inet_diag_msg
+	request := tcpDiagRequest{states: openStates}
+	binary.BigEndian.PutUint16(request.localPort[:], port)
+	ok = dumpSockets(tcpDiagGetSock, request, func(m []byte) {
 		if len(m) < size {
 			return
 		}
@@ -88,7 +95,8 @@ func diagConnections(states uint32) (all []connection, ok bool) {
 			return netip.AddrPortFrom(addr, binary.BigEndian.Uint16(m[port:]))
 		}
 		inode := strconv.FormatUint(uint64(binary.NativeEndian.Uint32(m[inodeAt:])), 10)
-		all = append(all, connection{address(localIP, localPort), address(remoteIP, remotePort), m[state] == stateListen, inode})
+		user := int(binary.NativeEndian.Uint32(m[userAt:]))
+		all = append(all, connection{address(localIP, localPort), address(remoteIP, remotePort), m[state] == stateListen, inode, user})
 	})
 	return all, ok
 }
@@ -97,15 +105,17 @@ func diagConnections(states uint32) (all []connection, ok bool) {
 type connection struct {
 	local, remote netip.AddrPort
 	listens       bool
-	inode         string
+	inode         string // "0" once the process has closed it
+	user          int    // who opened it
 }
 
 func readConnections(path string) (all []connection) {
-	const local, remote, state, inode, listen = 1, 2, 3, 9, "0A"
+	const local, remote, state, uid, inode, listen = 1, 2, 3, 7, 9, "0A"
 	table, _ := os.ReadFile(path)
 	for line := range strings.Lines(string(table)) {
 		if f := strings.Fields(line); len(f) > inode && f[inode] != "0" {
-			all = append(all, connection{parseAddress(f[local]), parseAddress(f[remote]), f[state] == listen, f[inode]})
+			user, _ := strconv.Atoi(f[uid])
+			all = append(all, connection{parseAddress(f[local]), parseAddress(f[remote]), f[state] == listen, f[inode], user})
 		}
 	}
 	return all
