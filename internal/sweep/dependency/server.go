@@ -1,8 +1,8 @@
 // Package dependency puts a proxy between a service and a server that it calls: a database, an HTTP API or any other. The
 // proxy sees each call, and can cut or hold one. It listens on loopback only. The package knows nothing of Kafka or cells.
 //
-// A proxy has no login of its own. If the server admits the sweep without a password, as with peer authentication, every user of the
-// machine can reach the copy with the sweep's role.
+// A proxy has no login of its own. If the server admits the sweep without a password, as with peer authentication, whoever Run.Listen
+// accepts can reach the copy with the sweep's role.
 package dependency
 
 import (
@@ -36,6 +36,7 @@ type Options struct {
 	Response *Response    // that the action Respond sends; may be nil without that action
 	Notice   func(string) // gets what the user should know, such as the parts of a database that its copies lack
 
+	MayConnect         []string // HOST:PORT of the servers on other machines that may get the calls of all runs
 	AllowForeignWrites bool     // to the data that has no clone, such as roles and foreign tables
 	Copies             []string // the names of the dependencies that are copied in spite of a placeholder
 	Databases          []string // the names of the databases in the URLs of all dependencies
@@ -89,6 +90,9 @@ func Open(ctx context.Context, spec Spec, options Options) (*Server, error) {
 	s.warnings = &noteList{name: spec.Name, notice: options.Notice}
 	s.outside = &outside{notes: noteList{name: spec.Name, notice: options.Notice}, hasOwnServer: spec.hasOwnServer()}
 	s.isPlain = s.isUsersOwn()
+	if err := s.checkConsent(ctx); err != nil {
+		return nil, err
+	}
 	if spec.BelongsToRun() {
 		return s, nil
 	}
@@ -120,12 +124,11 @@ func (s *Server) open(ctx context.Context) (err error) {
 	host, port := s.upstream.host()
 	number, _ := strconv.ParseUint(port, 10, 16)
 	if host != "" && host[0] != '/' {
-		ips, _ := net.DefaultResolver.LookupNetIP(ctx, "ip", host)
-		for _, ip := range ips {
-			s.addresses = append(s.addresses, netip.AddrPortFrom(ip.Unmap(), uint16(number)))
+		for _, ip := range lookUp(ctx, host) {
+			s.addresses = append(s.addresses, netip.AddrPortFrom(ip, uint16(number)))
 		}
 	}
-	return nil
+	return s.checkConsent(ctx) // a scheme such as ecto has only suggested a database that can be copied
 }
 
 func (s *Server) connect(ctx context.Context) (upstream, error) {

@@ -121,7 +121,7 @@ func New(p Program, t pace.Timers, timeout time.Duration, notice func(string)) (
 func (s *Spec) Open(ctx context.Context, notice func(string)) error {
 	var repeated []string
 	options := dependency.Options{Dir: s.Dir, Calls: s.Calls, CallsKey: s.CallsKey, Notice: notice, Application: "fencepost-" + NewRunName()}
-	options.AllowForeignWrites, options.Copies = s.AllowForeignWrites, s.Copies
+	options.AllowForeignWrites, options.Copies, options.MayConnect = s.AllowForeignWrites, s.Copies, s.MayConnect
 	for _, spec := range s.DependencySpecs {
 		options.Databases = append(options.Databases, spec.Vars()[spec.Name+".database"])
 	}
