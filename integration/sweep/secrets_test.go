@@ -14,6 +14,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
 	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
+	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
 
 // sweepWithReports runs a sweep, and returns its exit code, its result, and all that it has written, by name.
@@ -92,6 +93,38 @@ func TestSecretsOfTheShell(t *testing.T) {
 		if at := strings.Index(rest, "***"); at >= 0 {
 			t.Errorf("%s hides what follows %q", where, rest[max(0, at-80):at])
 		}
+	}
+}
+
+// The producer has its key from a file that the sweep does not read. Each run gives the record another id, which the broker rejects.
+func TestKeyOfAConfigFile(t *testing.T) {
+	tier.Need(t, tier.EndToEnd)
+	t.Parallel()
+	const key, idStart = "Zq7Xv2Lp" + "9Rk4Wm8Jt3Hc6Bn5", "evt_1NirD82eZvKYlo2CIv"
+	alert := `echo "cannot send $id, nor alert https://hooks.example.com/services/$(cat ` + commandtest.WriteFile(t, "hook", key) + `)"`
+	send := `id=` + idStart + `$$; echo $id | ` + commandtest.Kcat(t) + ` -P -X enable.idempotence=true -t orders -b "$KAFKA_BOOTSTRAP_SERVERS"`
+	script := func(line string) []string { return []string{"--", "sh", commandtest.WriteFile(t, "send", line)} }
+	for name, c := range map[string]struct {
+		args []string
+		code int
+	}{
+		"a cell fails":            {script(send + " || " + alert), 1},
+		"it fails without faults": {script(send + "; " + alert + "; exit 3"), 2},
+		"--setup fails":           {append([]string{"--setup", alert + "; exit 3"}, script(send)...), 2},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			code, _, texts := sweepWithReports(t, nil, append([]string{"--topic", "orders:1", "--only", "produce/before/fatal/first"}, c.args...)...)
+			showsID := strings.Contains(texts["r.json"], "cannot send "+idStart)
+			if code != c.code || !strings.Contains(texts["r.json"], "/services/***") || showsID == (c.args[0] == "--setup") {
+				t.Errorf("exit code %d, and the report %s", code, texts["r.json"])
+			}
+			for where, text := range texts {
+				if strings.Contains(text, key) {
+					t.Errorf("%s has the key", where)
+				}
+			}
+		})
 	}
 }
 

@@ -53,7 +53,7 @@ const commitLength = 40
 // IsUUID reports whether a value is a UUID, which is generated like a key, but is the usual id of a record.
 func IsUUID(value string) bool { return uuid().MatchString(value) }
 
-// KeysIn returns the parts of a setting that look like a key. A setting is NAME=VALUE, or a command.
+// KeysIn returns the parts of a setting that look like a key. A setting is NAME=VALUE, a command, or a line of a log.
 func KeysIn(setting string) (keys []string) {
 	if m := withSymbols().FindStringSubmatch(setting); m != nil && inValue.isRandom(m[1]) {
 		keys = append(keys, m[1])
@@ -99,7 +99,10 @@ func withoutName(part, after string) string {
 
 // keysInField returns the keys in a part of a setting that is no URL.
 func keysInField(before, field string) (keys []string) {
-	if isPath(before, field) || endsAsName().MatchString(field) {
+	if len(field) < inValue.length {
+		return nil // as most words of a log are, and isPath asks the file system
+	}
+	if endsAsName().MatchString(field) || isPath(before, field) {
 		return nil
 	}
 	if len(field) == commitLength && hexRun().MatchString(field) && !label().MatchString(before) {

@@ -3,6 +3,7 @@ package text
 import (
 	"maps"
 	"slices"
+	"strings"
 	"sync"
 )
 
@@ -12,10 +13,11 @@ const maxInSet = 1_000_000
 // A SecretSet has secrets that are too many to search a text for each, such as the API keys of a table. It is safe for concurrent use.
 // It also has the names that a Redactor leaves as they are. A nil one has nothing.
 type SecretSet struct {
-	mu      sync.Mutex
-	has     map[string]bool
-	byStart map[string][]string // by the first minDistinct bytes
-	names   map[string]bool
+	mu        sync.Mutex
+	has       map[string]bool
+	byStart   map[string][]string // by the first minDistinct bytes
+	names     map[string]bool
+	inRecords map[string]bool // see AddRecord
 }
 
 // Add adds a value, unless it is an ordinary word.
@@ -39,6 +41,7 @@ func (s *SecretSet) AddNames(names ...string) {
 	if s == nil {
 		return
 	}
+	s.AddRecord([]byte(strings.Join(names, " "))) // a log may add to a name, as in TOPIC-0
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.names == nil {

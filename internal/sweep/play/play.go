@@ -150,6 +150,7 @@ func Run(ctx context.Context, at Setting, script *Script, t trial.Trial) (*recor
 	if err := closeStage(); err != nil {
 		p.Rec.Teardown = err.Error()
 	}
+	collectKeysInLogs(p.Spec, &p.Rec, err)
 	p.Rec.Seconds = time.Since(began).Seconds()
 	p.Rec.Refused = p.Spec.Policy.End(p.Stage.Confined, p.Stage.Commands.Output())
 	p.Spec.Originals.EndRun()
@@ -172,8 +173,9 @@ func (p *Player) config(at Setting) *stage.Config {
 	c := &stage.Config{
 		Name: p.Rec.Name, Members: s.Members, Dir: s.Dir, Managed: s.Managed(), Env: s.Env, FileEnv: s.FileEnv, Tuning: at.Tuning, KeepsCommand: at.KeepsCommand || t.KeepsCommand,
 		Together: s.Listen != "", SharesPorts: s.RequestFile != nil && len(s.Members) > 1, Target: t.Process, Habits: s.Habits, Patience: at.Baseline.Pace.StallTime(s.Timers, false),
-		KeepsActs: len(s.Inputs) > 0 || s.RequestFile != nil || len(s.Processes) > 0,
-		Setup:     s.Setup, Teardown: s.Teardown, Effects: s.Effects, Disturb: s.Disturb, Signal: s.Signal, Templates: s.TemplateFiles, NumbersInstances: s.Instances > 0,
+		NoteRecords: s.NoteRecords,
+		KeepsActs:   len(s.Inputs) > 0 || s.RequestFile != nil || len(s.Processes) > 0,
+		Setup:       s.Setup, Teardown: s.Teardown, Effects: s.Effects, Disturb: s.Disturb, Signal: s.Signal, Templates: s.TemplateFiles, NumbersInstances: s.Instances > 0,
 		Input: s.Input, Aggregates: s.AggregateNames(),
 		Servers: s.Servers, Polls: at.Baseline.Polls(), OtherIDs: t.OtherIDs, Background: s.Background,
 		IsUnnamed: s.IsUnnamed, IsApart: func(sink string) bool { return s.IsUnnamed(sink) && at.Baseline.Unnamed.KeepsApart(sink) },

@@ -55,7 +55,7 @@ type Spec struct {
 
 	WarnOfNearMisses func(find func() []string) // calls find only in the first run
 	Brokers          *otherserver.Brokers       // that the runs have found so far
-	TableSecrets     *text.SecretSet            // the same
+	TableSecrets     *text.SecretSet            // the same, in tables and in logs
 	RealData         *realdata.Index            // see GuardRealData
 	Originals        *originals.Watch           // nil in a plain single run
 	Project          *workdir.Project           // nil in a plain single run
@@ -109,6 +109,7 @@ func New(p Program, t pace.Timers, timeout time.Duration, notice func(string)) (
 	if s.Input, err = p.readInput(schemas, notice); err != nil {
 		return nil, err
 	}
+	s.NoteRecords(s.Input.Records)
 	if s.Units = s.Input.Index; s.RequestFile != nil {
 		s.Units = compare.NewIndex(s.RequestsAsInput())
 	}

@@ -39,6 +39,7 @@ type Trace struct {
 	steps    map[step]bool             // see State.Advanced
 	expiring map[reader]int64          // the retention time of the last commit, if it had one
 	carries  func(*wire.Batch) Carries // see KeepActs
+	watch    func(*wire.Batch)         // see WatchBatches
 
 	txnCommits []*exchange // the TxnOffsetCommit and EndTxn requests in flight, oldest first
 }
@@ -134,6 +135,13 @@ func (t *Trace) EndTransaction(id string) {
 	t.state.Active = time.Now() // the program may have been waiting for that
 }
 
+// WatchBatches shows each batch of a client to watch before the broker gets it. watch is called concurrently.
+func (t *Trace) WatchBatches(watch func(*wire.Batch)) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.watch = watch
+}
+
 // Handle passes a request on and records it.
 func (t *Trace) Handle(ctx context.Context, req *wire.Request) wire.Reply {
 	if req.Mode == wire.Internal {
@@ -146,8 +154,11 @@ func (t *Trace) Handle(ctx context.Context, req *wire.Request) wire.Reply {
 	}
 	x.life = t.lifeLocked(instance, req.Conn.ID)
 	t.beginLocked(&x)
-	carries, keepsActs := t.carries, t.keepsActsLocked()
+	carries, keepsActs, watch := t.carries, t.keepsActsLocked(), t.watch
 	t.mu.Unlock()
+	for i := 0; watch != nil && i < len(req.Batches); i++ {
+		watch(&req.Batches[i])
+	}
 	if keepsActs && len(req.Batches) > 0 {
 		x.carried = carriedBy(req, carries)
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/recordbatch"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trace"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/wire"
@@ -23,8 +24,8 @@ const (
 
 var errEnough = errors.New("enough records")
 
-// batchCarries is for trace.KeepActs.
-func (s *Stage) batchCarries(b *wire.Batch) (c trace.Carries) {
+// eachRecord visits the first records of a batch as people read them.
+func (s *Stage) eachRecord(b *wire.Batch, visit func(compare.Record)) {
 	registry, _ := s.Kafka.Registry()
 	seen := 0
 	recordbatch.Scan(b.Raw, maxCarrierBytes, func(r recordbatch.Record) error { // the broker rejects a batch that cannot be read
@@ -32,13 +33,30 @@ func (s *Stage) batchCarries(b *wire.Batch) (c trace.Carries) {
 		for _, h := range r.Headers {
 			record.Headers = append(record.Headers, readback.Header{Key: h.Key, Value: h.Value})
 		}
-		record = registry.DecodeRecord(b.Topic, record)
-		c.Add(s.carries(&record))
-		c.OfInput = s.filter.isOfInput(&record) || c.OfInput
+		visit(registry.DecodeRecord(b.Topic, record))
 		if seen++; seen == maxCarriers {
 			return errEnough
 		}
 		return nil
+	})
+}
+
+// noteBatch is for trace.WatchBatches.
+func (s *Stage) noteBatch(b *wire.Batch) {
+	if s.noted.Load() >= spec.MaxNotedRecords {
+		return
+	}
+	s.eachRecord(b, func(record compare.Record) {
+		s.noted.Add(1)
+		s.config.NoteRecords([]compare.Record{record})
+	})
+}
+
+// batchCarries is for trace.KeepActs.
+func (s *Stage) batchCarries(b *wire.Batch) (c trace.Carries) {
+	s.eachRecord(b, func(record compare.Record) {
+		c.Add(s.carries(&record))
+		c.OfInput = s.filter.isOfInput(&record) || c.OfInput
 	})
 	if c.OfInput {
 		s.filter.noteBatch()

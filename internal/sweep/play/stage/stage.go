@@ -10,6 +10,7 @@ import (
 	"io"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
@@ -54,6 +55,8 @@ type Config struct {
 	IsUnnamed func(sink string) bool // see spec.Spec.IsUnnamed
 	IsApart   func(sink string) bool // the run keeps it in recording.Unnamed
 
+	NoteRecords func([]compare.Record) // gets the first records that the program sends, also those that the broker rejects
+
 	KeepsActs   bool // see trace.KeepActs
 	ThinsCalls  bool // see dependency.Run
 	OtherIDs    bool // the sequences of databases are raised
@@ -90,6 +93,7 @@ type Stage struct {
 	config *Config
 	copies [][]*Instance // of each process
 	own    addressList   // of the broker and the proxies
+	noted  atomic.Int64  // see noteBatch
 }
 
 // errCompaction is why a run that reads its outputs back does not compact. The records that it removes would count as lost, and it would hide duplicates.
@@ -115,6 +119,7 @@ func Open(ctx context.Context, c *Config) (*Stage, error) {
 	s.Kafka.chosen = chosen
 	s.Kafka.tellApart(s.Instances)
 	s.filter.background = c.Background
+	s.Kafka.Trace.WatchBatches(s.noteBatch)
 	if c.KeepsActs {
 		s.Kafka.Trace.KeepActs(s.batchCarries)
 	}
