@@ -183,7 +183,7 @@ func TestCommandUsageError(t *testing.T) {
 func TestCommandDelayedResponse(t *testing.T) {
 	t.Parallel()
 	kcat := commandtest.Kcat(t)
-	file, read := reportFile(t)
+	file, read := commandtest.ReportFile[report](t)
 	broker, addr := commandtest.Serve(t, "--report", file, "--seed", "42", "--topic", "orders", "--fault", "delay 1h after produce times=all")
 	producer := commandtest.Start(t, nil, "order\n", kcat, "-P", "-b", addr, "-t", "orders")
 	consumer := commandtest.Start(t, nil, "", kcat, "-C", "-b", addr, "-t", "orders", "-o", "beginning", "-c", "1")

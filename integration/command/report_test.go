@@ -2,8 +2,6 @@ package command_test
 
 import (
 	"encoding/json"
-	"os"
-	"path/filepath"
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
@@ -18,26 +16,10 @@ type report struct {
 	Program result.SingleResult `json:"program"`
 }
 
-// reportFile returns a file for --report, and a function that reads it.
-func reportFile(t *testing.T) (file string, read func() report) {
-	file = filepath.Join(t.TempDir(), "report.json")
-	return file, func() (r report) {
-		t.Helper()
-		data, err := os.ReadFile(file)
-		if err == nil {
-			err = json.Unmarshal(data, &r)
-		}
-		if err != nil {
-			t.Fatal(err)
-		}
-		return r
-	}
-}
-
 // runWithReport runs the command with --report.
 func runWithReport(t *testing.T, args ...string) (code int, r report, p *commandtest.Process) {
 	t.Helper()
-	file, read := reportFile(t)
+	file, read := commandtest.ReportFile[report](t)
 	code, p = commandtest.Run(t, append([]string{"--report", file}, args...)...)
 	return code, read(), p
 }

@@ -3,7 +3,6 @@
 package sweep_test
 
 import (
-	"encoding/json"
 	"fmt"
 	"maps"
 	"os"
@@ -350,12 +349,10 @@ type singleReport struct {
 // runOnce runs the command without a sweep. The report is empty after an error.
 func runOnce(t *testing.T, args ...string) (code int, r singleReport, stderr string) {
 	t.Helper()
-	file := filepath.Join(t.TempDir(), "r.json")
+	file, read := commandtest.ReportFile[singleReport](t)
 	code, p := commandtest.Run(t, append([]string{"--report", file}, args...)...)
 	if code != 2 {
-		if err := json.Unmarshal([]byte(readFile(t, file)), &r); err != nil {
-			t.Fatal(err)
-		}
+		r = read()
 	}
 	return code, r, p.Stderr.String()
 }

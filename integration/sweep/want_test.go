@@ -4,9 +4,7 @@ package sweep_test
 
 import (
 	"cmp"
-	"encoding/json"
 	"fmt"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -198,14 +196,8 @@ func wantUntested(t *testing.T, r result.Result, want ...string) {
 
 // jsonReport returns the flag for a report in a file, and a function that reads it after the sweep.
 func jsonReport(t *testing.T) (flag string, read func() result.Result) {
-	file := filepath.Join(t.TempDir(), "r.json")
-	return "--report=" + file, func() (r result.Result) {
-		t.Helper()
-		if err := json.Unmarshal([]byte(readFile(t, file)), &r); err != nil {
-			t.Fatal(err)
-		}
-		return r
-	}
+	file, read := commandtest.ReportFile[result.Result](t)
+	return "--report=" + file, read
 }
 
 // pasteCommand gives a shell the command of a sweep that a report has printed.
