@@ -33,16 +33,30 @@ func (s *SecretSet) AddRecord(field []byte) {
 	}
 }
 
-// AddKeysIn adds the words of a log that look like a key. It leaves out UUIDs, the ids of AddRecord, and those for which isID reports true.
-func (s *SecretSet) AddKeysIn(log string, isID func(string) bool) {
-	for line := range strings.Lines(log) {
-		for _, key := range KeysIn(anyUUID().ReplaceAllString(line, "{uuid}")) {
-			key = strings.TrimRight(key, ".") // of a sentence
-			if !s.isInRecord(key) && !isID(key) {
-				s.Add(key)
-			}
+// AddKeysIn adds what looks like a key in some logs. It leaves out UUIDs, the ids of AddRecord, and those for which isID reports true.
+func (s *SecretSet) AddKeysIn(logs []string, isID func(string) bool) {
+	for _, key := range keysInLogs(logs) {
+		key = strings.TrimRight(key, ".") // of a sentence
+		if !s.isInRecord(key) && !isID(key) {
+			s.Add(key)
 		}
 	}
+}
+
+// keysInLogs looks at each long word once, because a log may have megabytes and repeats most of its words.
+func keysInLogs(logs []string) (keys []string) {
+	isSeen := map[string]bool{}
+	for _, log := range logs {
+		label := "" // the word before, as in: commit HASH
+		for word := range strings.FieldsSeq(log) {
+			if len(word) >= inValue.length && !isSeen[word] {
+				isSeen[word] = true
+				keys = append(keys, KeysIn(label+" "+anyUUID().ReplaceAllString(word, "{uuid}"))...)
+			}
+			label = word[max(0, len(word)-inValue.length+1):] // too short to be a key itself
+		}
+	}
+	return keys
 }
 
 // isInRecord goes by the longest word of a key, because a log may put an id into a path or after a prefix, as in invoice-ID.

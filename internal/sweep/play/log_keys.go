@@ -20,7 +20,5 @@ func collectKeysInLogs(s *spec.Spec, r *recording.Recording, failure error) {
 	for _, entry := range r.Log.Entries {
 		printed = append(printed, entry.Text)
 	}
-	for _, log := range printed {
-		s.TableSecrets.AddKeysIn(log, func(word string) bool { return isInInput(s, word) })
-	}
+	s.TableSecrets.AddKeysIn(printed, func(word string) bool { return isInInput(s, word) })
 }
