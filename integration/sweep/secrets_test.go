@@ -128,6 +128,23 @@ func TestKeyOfAConfigFile(t *testing.T) {
 	}
 }
 
+// The service adds the key of a webhook to the stub's URL, and logs nothing.
+func TestKeyInThePathOfACall(t *testing.T) {
+	t.Parallel()
+	const key = "Zq7Xv2Lp" + "9Rk4Wm8Jt3Hc6Bn5"
+	line := `PAYMENTS_URL=$PAYMENTS_URL/hooks/$(cat ` + commandtest.WriteFile(t, "hook", key) + `) exec ` + service(t, "", "")[1] + " payments {dir} no-key"
+	code, _, texts := sweepWithReports(t, nil, "--input", "orders="+ordersFile(t), "--dependency", "PAYMENTS_URL=stub", "--calls", "POST /hooks/*/charges",
+		"--only", "PAYMENTS_URL/after/kill", "--", "sh", "-c", line)
+	if code != 1 || !strings.Contains(texts["r.json"], "POST /hooks/***/charges") {
+		t.Errorf("exit code %d, and the report %s", code, texts["r.json"])
+	}
+	for where, text := range texts {
+		if strings.Contains(text, key[:8]) {
+			t.Errorf("%s has the key", where)
+		}
+	}
+}
+
 func TestTableIsNoSecret(t *testing.T) {
 	t.Parallel()
 	url := postgres.Get(t).NewDatabase(t, `CREATE TABLE accounts (customer text PRIMARY KEY, balance bigint);

@@ -1,6 +1,7 @@
 package text
 
 import (
+	"net/url"
 	"slices"
 	"strings"
 )
@@ -8,7 +9,8 @@ import (
 // This file finds the keys in a program's log. They may come from a file or a vault that we never see, so only their shape gives them away.
 // A generated id has the same shape, but it also occurs in a record.
 
-var anyUUID = Regexp(`[[:xdigit:]]{8}(?:-[[:xdigit:]]{4}){3}-[[:xdigit:]]{12}`)
+// neverKey matches a UUID, and an address in memory as in a stack trace.
+var neverKey = Regexp(`[[:xdigit:]]{8}(?:-[[:xdigit:]]{4}){3}-[[:xdigit:]]{12}|\b0x[[:xdigit:]]{1,16}\b`)
 
 // isWordBreak reports whether a character ends a run of ASCII letters and digits.
 func isWordBreak(r rune) bool {
@@ -37,7 +39,11 @@ func (s *SecretSet) AddRecord(field []byte) {
 func (s *SecretSet) AddKeysIn(logs []string, isID func(string) bool) {
 	for _, key := range keysInLogs(logs) {
 		key = strings.TrimRight(key, ".") // of a sentence
-		if !s.isInRecord(key) && !isID(key) {
+		plain, err := url.PathUnescape(key)
+		if err != nil {
+			plain = key
+		}
+		if !s.isInRecord(plain) && !isID(plain) {
 			s.Add(key)
 		}
 	}
@@ -51,7 +57,7 @@ func keysInLogs(logs []string) (keys []string) {
 		for word := range strings.FieldsSeq(log) {
 			if len(word) >= inValue.length && !isSeen[word] {
 				isSeen[word] = true
-				keys = append(keys, KeysIn(label+" "+anyUUID().ReplaceAllString(word, "{uuid}"))...)
+				keys = append(keys, KeysIn(label+" "+neverKey().ReplaceAllString(word, "{id}"))...)
 			}
 			label = word[max(0, len(word)-inValue.length+1):] // too short to be a key itself
 		}

@@ -16,6 +16,7 @@ func TestKeysInLogs(t *testing.T) {
 	for _, shown := range []string{
 		"cannot charge " + id, "cannot write invoice-" + id + ".", "GET https://api.example.com/orders/" + id, "cannot charge " + ofInput,
 		"built from commit 9f86d081884c7d659a2feaa0c55ad015", `{"a_rather_long_trace_id": "9f86d081884c7d659a2feaa0c55ad015"}`,
+		"GET http://localhost/orders/zDw1YT%2FJSOb2pMQqDKvKlg%3D%3D", "\tat shop.Billing$$Lambda/0x00007f3a8c0b2d48.run(Unknown Source)",
 		"member consumer-Billing-1-" + uuid + " has left", "GET https://api.example.com/orders/" + uuid, "no leader for " + topic + "-0",
 		"2027-01-09T18:15:08.123Z ERROR 41 --- [ntainer#0-0-C-1] o.s.k.l.KafkaMessageListenerContainer : Error handler threw an exception",
 		"\tat com.zaxxer.hikari.pool.HikariProxyPreparedStatement.executeUpdate(HikariProxyPreparedStatement.java) ~[HikariCP-5.1.0.jar!/:na]",
@@ -25,7 +26,7 @@ func TestKeysInLogs(t *testing.T) {
 	}
 	for line, want := range hidden {
 		set := new(SecretSet)
-		set.AddRecord([]byte(`{"id": "` + id + `"}`))
+		set.AddRecord([]byte(`{"id": "` + id + `", "ref": "zDw1YT/JSOb2pMQqDKvKlg=="}`))
 		set.AddNames(topic)
 		set.AddKeysIn([]string{line}, func(word string) bool { return word == ofInput })
 		if got := NewRedactor().With(set).Learn(line).Redact(line); got != want {
