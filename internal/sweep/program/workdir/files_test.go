@@ -125,7 +125,7 @@ func TestLargeHiddenFolderWithoutConfinement(t *testing.T) {
 	t.Run("stops the command above the limits", func(t *testing.T) {
 		p, dir := newProject(t, tooLarge)
 		p.options.IsConfined = false
-		if _, err := p.Open(AnyCopy); err == nil || !strings.Contains(err.Error(), "counting "+dir+"/.outbox") {
+		if _, err := p.Open(AnyCopy); err == nil || !strings.HasSuffix(err.Error(), "--may-write "+dir+"/.outbox") {
 			t.Errorf("got %v", err)
 		}
 	})
@@ -147,8 +147,9 @@ func TestVirtualEnvironment(t *testing.T) {
 
 func TestNoCopy(t *testing.T) {
 	for name, c := range map[string]struct{ script, variable, why string }{
-		"too many bytes":  {script: "dd if=/dev/null of=data bs=1048576 seek=101 2>/dev/null", why: "/data has 101 MiB"},
+		"too many bytes":  {script: "dd if=/dev/null of=data bs=1048576 seek=101 2>/dev/null", why: "/app/data"},
 		"too many files":  {script: "seq 20001 | xargs touch", why: "more than 20000 files or 100 MiB"},
+		"in a subfolder":  {script: "mkdir -p a assets/img z; touch a/1 z/1; cd assets/img; seq 20001 | xargs touch", why: "/app/assets"},
 		"the home folder": {variable: "HOME", why: "your home folder"},
 		"the temp folder": {variable: "TMPDIR", why: "the temp folder"},
 	} {

@@ -3,6 +3,7 @@
 package workdir
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -106,12 +107,13 @@ func (p *Project) takeSnapshot() (err error) {
 		return fmt.Errorf("--may-write: %w", err)
 	}
 	p.snapshot, err = takeSnapshot(p.dir, p.shared, p.options.IsConfined)
-	if !errors.Is(err, errTooLarge) {
+	tooLarge, isTooLarge := errors.AsType[tooLargeError](err)
+	if !isTooLarge {
 		return err
 	}
 	if !p.options.IsConfined {
 		return errors.New(text.Printable(fmt.Sprintf("cannot copy %s for each run, because %v. Without confinement, the runs could change your own files. "+
-			"Run the command in a smaller directory, or add --may-write PATH for a large directory that all runs may share and change", p.dir, err)))
+			"Run the command in a smaller directory; or, to let each run change your real files there, add --may-write %s", p.dir, err, text.ShellWord(cmp.Or(tooLarge.largest, p.dir)))))
 	}
 	p.whyNoCopy = err.Error()
 	return nil

@@ -31,6 +31,16 @@ var (
 	errTooLarge = fmt.Errorf("it has more than %d files or %d MiB", maxProject.entries, maxProject.bytes>>20)
 )
 
+// A tooLargeError is errTooLarge for a whole project. largest is "" if the project's own folder has too many entries.
+type tooLargeError struct{ largest string }
+
+func (e tooLargeError) Error() string {
+	if e.largest == "" {
+		return errTooLarge.Error()
+	}
+	return errTooLarge.Error() + ", and its largest part is " + e.largest
+}
+
 const (
 	// largeFile is the size above which a program is linked.
 	largeFile = 1 << 20
@@ -53,24 +63,22 @@ func linkTo(target string) *node { return &node{mode: fs.ModeSymlink, target: ta
 
 // A snapshot has the project at its absolute path. The folders above it have links to all else, so that ../shared is there.
 type snapshot struct {
-	root        *node
-	project     string
-	shared      []string
-	isConfined  bool     // a run cannot write through a link
-	copiedLarge string   // the last large hidden folder that has to be copied, or ""
-	venvs       []string // the virtual environments of Python that are linked
-	editable    []string // see editableFolders
+	root         *node
+	project      string
+	shared       []string
+	isConfined   bool   // a run cannot write through a link
+	largest      string // the entry of the project that takes most of maxProject
+	largestShare float64
+	venvs        []string // the virtual environments of Python that are linked
+	editable     []string // see editableFolders
 }
 
 func takeSnapshot(project string, shared []string, isConfined bool) (*snapshot, error) {
 	s, room := &snapshot{project: project, shared: shared, isConfined: isConfined}, maxProject
 	tree, err := s.listFolder(project, false, &room)
-	switch {
-	case errors.Is(err, errTooLarge) && s.copiedLarge != "":
-		return nil, fmt.Errorf("%w, counting %s", err, s.copiedLarge)
-	case errors.Is(err, errTooLarge):
-		return nil, err
-	case err != nil:
+	if errors.Is(err, errTooLarge) {
+		return nil, tooLargeError{largest: s.largest}
+	} else if err != nil {
 		return nil, fmt.Errorf("cannot copy the program's folder: %w", err)
 	}
 	readContents(project, tree)
@@ -134,15 +142,26 @@ func (s *snapshot) listFolder(dir string, isBuilt bool, room *size) (*node, erro
 			continue // it is shared
 		}
 		path := filepath.Join(dir, entry.Name())
+		before := *room
 		child, err := s.list(path, isBuilt, room)
 		if errors.Is(err, errTooLarge) {
+			s.weigh(path, before) // it has more than was left
 			return nil, err
 		} else if err != nil {
 			child = linkTo(path) // the program gets the same error there
 		}
+		s.weigh(path, before.minus(*room))
 		folder.children[entry.Name()] = child
 	}
 	return folder, nil
+}
+
+// weigh remembers the largest entry of the project's own folder.
+func (s *snapshot) weigh(path string, used size) {
+	share := max(float64(used.entries)/float64(maxProject.entries), float64(used.bytes)/float64(maxProject.bytes))
+	if share > s.largestShare && filepath.Dir(path) == s.project {
+		s.largest, s.largestShare = path, share
+	}
 }
 
 func (s *snapshot) list(path string, isBuilt bool, room *size) (*node, error) {
@@ -160,7 +179,7 @@ func (s *snapshot) list(path string, isBuilt bool, room *size) (*node, error) {
 		return linkTo(path), nil
 	}
 	if room.bytes -= info.Size(); room.bytes < 0 {
-		return nil, fmt.Errorf("%w, of which %s has %d MiB", errTooLarge, path, info.Size()>>20)
+		return nil, errTooLarge
 	}
 	return &node{mode: info.Mode().Perm(), size: info.Size(), modified: info.ModTime()}, nil
 }
@@ -188,9 +207,7 @@ func (s *snapshot) listSubfolder(dir string, mode fs.FileMode, isBuilt bool, roo
 		return linkTo(dir), nil
 	}
 	// It may be a spool such as .outbox, and nothing would keep a run from deleting the user's files through a link.
-	folder, err = s.listWithin(*room, dir, mode, isBuilt, room)
-	s.copiedLarge = dir
-	return folder, err
+	return s.listWithin(*room, dir, mode, isBuilt, room)
 }
 
 // knownCaches are the hidden folders that belong to a build tool, a package manager, an editor or version control.
