@@ -3,6 +3,7 @@ package spec
 import (
 	"context"
 	"errors"
+	"net"
 	"slices"
 	"strings"
 
@@ -31,12 +32,20 @@ func (s *Spec) GuardRealData(isPlainRun bool, warn func(string)) {
 		return
 	}
 	s.Policy = &confine.Policy{MayConnect: s.MayConnect, Project: s.Project, HasFixedBroker: s.Listen != "", RealData: s.RealData, Notice: warn}
-	if len(s.MayConnect) > 0 {
-		warn("each run repeats the program's calls to " + text.Printable(text.JoinAnd(s.MayConnect)) + ", which --may-connect allows")
+	if others := slices.DeleteFunc(slices.Clone(s.MayConnect), s.isNamedByOpen); len(others) > 0 {
+		warn("each run repeats the program's calls to " + text.Printable(text.JoinAnd(others)) + ", which --may-connect allows")
 	}
 	for _, warning := range s.Policy.ReachableOriginals() {
 		warn(warning)
 	}
+}
+
+// isNamedByOpen reports whether Open has already said that each run calls the server at HOST:PORT.
+func (s *Spec) isNamedByOpen(address string) bool {
+	return slices.ContainsFunc(s.Servers, func(server *dependency.Server) bool {
+		d := server.Spec()
+		return !server.HasCopies() && address == net.JoinHostPort(d.Vars()[d.Name+".host"], d.Vars()[d.Name+".port"])
+	})
 }
 
 // WatchOriginals sets Originals. Call it after GuardRealData, and before the first run.
