@@ -109,7 +109,7 @@ type Program struct {
 
 	GivenUp []string // the statuses, topics and tables by which the program records that it has given up a record or a request
 
-	PlainStarts bool // set nothing in JAVA_TOOL_OPTIONS and NODE_COMPILE_CACHE, and extract no Spring Boot jar, so starts are slower
+	PlainStarts bool // do not tune the JVM or Node, and extract no Spring Boot jar, so starts are slower
 
 	KeySeparator string // between the key and the value in each line of InputFiles
 	Verbose      bool   // the text report lists each cell

@@ -141,7 +141,7 @@ export interface SweepOptions extends Pick<Options, 'faults' | 'brokers' | 'seed
   mayChange?: string | string[]
   /** Whether each run may write to data that has no copy: roles, other databases, foreign tables and dblink. */
   allowForeignWrites?: boolean
-  /** Whether to set nothing in `JAVA_TOOL_OPTIONS` and `NODE_COMPILE_CACHE`, with which starts are cheaper. */
+  /** Whether to leave out the settings that make the JVM and Node start faster. */
   plainStarts?: boolean
   /** Lists each cell in the report. */
   verbose?: boolean

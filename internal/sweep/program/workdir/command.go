@@ -29,9 +29,14 @@ func (f *Files) withTemp(env []string) []string {
 	if runtime.GOOS == "windows" {
 		return append([]string{"TMPDIR=" + f.temp, "TMP=" + f.temp, "TEMP=" + f.temp}, env...)
 	}
-	const java = "JAVA_TOOL_OPTIONS" // a JVM ignores TMPDIR. Of two options, the later one wins
-	options := strings.TrimSpace("-Djava.io.tmpdir=" + f.temp + " " + valueOf(java, env))
-	return slices.Concat([]string{"TMPDIR=" + f.temp}, env, []string{java + "=" + options})
+	// A JVM ignores TMPDIR. Of two options the later one wins, so ours beats the shell's, but not one from --env.
+	const java = "JAVA_TOOL_OPTIONS"
+	own, given := "-Djava.io.tmpdir="+f.temp, valueOf(java, env)
+	options := own + " " + given
+	if given == os.Getenv(java) {
+		options = given + " " + own
+	}
+	return slices.Concat([]string{"TMPDIR=" + f.temp}, env, []string{java + "=" + strings.TrimSpace(options)})
 }
 
 func valueOf(name string, env []string) string {

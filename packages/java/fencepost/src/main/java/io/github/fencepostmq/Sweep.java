@@ -177,7 +177,7 @@ public final class Sweep {
     return flags("--allow-foreign-writes");
   }
 
-  /** Sets nothing in {@code JAVA_TOOL_OPTIONS} and {@code NODE_COMPILE_CACHE}, and extracts no Spring Boot jar, so starts are slower. */
+  /** Does not tune the JVM or Node, and extracts no Spring Boot jar, so starts are slower. */
   public Sweep plainStarts() {
     return flags("--plain-starts");
   }
