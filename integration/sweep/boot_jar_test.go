@@ -62,7 +62,7 @@ func TestBootJar(t *testing.T) {
 			if err := errors.Join(err, os.WriteFile(jar, packed.Bytes(), 0o600), os.WriteFile(java, []byte(script), 0o700)); err != nil {
 				t.Fatal(err)
 			}
-			flags := append(c.flags, "--only", "produce/after/disconnect/first", "--topic", "orders")
+			flags := append(c.flags, "--may-write", dir, "--only", "produce/after/disconnect/first", "--topic", "orders")
 			r, p := sweepProcess(t, nil, flags, []string{"--", java, "-jar", jar})
 			if !r.Passed() || !strings.Contains(p.Stderr.String(), c.says) || !slices.Contains(r.Command, jar) {
 				t.Errorf("want a pass of the user's command that says %q, and got one of %q", c.says, r.Command)

@@ -3,7 +3,6 @@
 package sweep_test
 
 import (
-	"path/filepath"
 	"strings"
 	"testing"
 
@@ -18,8 +17,8 @@ func TestSecondRunAfterAbort(t *testing.T) {
 	tier.Need(t, tier.Full)
 	t.Parallel()
 	const kill = "end_txn/before/kill/first"
-	runs := filepath.Join(t.TempDir(), "runs")
-	r := sweepService(t, nil, "checkpoints", "", "--only", kill, "--teardown", `echo "$FENCEPOST_CELL" >>`+text.ShellWord(runs))
+	runs, mayWrite := sharedFile(t)
+	r := sweepService(t, nil, "checkpoints", "", "--only", kill, mayWrite, "--teardown", `echo "$FENCEPOST_CELL" >>`+text.ShellWord(runs))
 	if c := wantCell(t, r, kill, cell.ExactlyOnce); c.Breaks || !strings.Contains(c.Note, "--abort-transactions") {
 		t.Errorf("breaks is %v, with the note %q; want a pass after a wait for the transaction", c.Breaks, c.Note)
 	}

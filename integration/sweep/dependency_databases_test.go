@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
-	"path/filepath"
 	"runtime"
 	"slices"
 	"strconv"
@@ -33,11 +32,11 @@ func TestDependencyDatabases(t *testing.T) {
 	}
 	// writing starts a sweep, and returns when its program has written to the database.
 	writing := func(t *testing.T) *commandtest.Process {
-		pipe := filepath.Join(t.TempDir(), "pipe")
+		pipe, mayWrite := sharedFile(t)
 		if err := syscall.Mkfifo(pipe, 0o600); err != nil {
 			t.Fatal(err)
 		}
-		p := sweep(t, database, `psql "$DATABASE_URL" -c 'DELETE FROM accounts'; echo $? >`+pipe+"; exec sleep 60")
+		p := sweep(t, database, `psql "$DATABASE_URL" -c 'DELETE FROM accounts'; echo $? >`+pipe+"; exec sleep 60", mayWrite)
 		go func() { // ends the read if the sweep fails
 			<-p.Ended
 			if f, err := os.OpenFile(pipe, os.O_WRONLY|syscall.O_NONBLOCK, 0); err == nil {
@@ -58,8 +57,8 @@ func TestDependencyDatabases(t *testing.T) {
 	}
 
 	t.Run("a wrong password", func(t *testing.T) {
-		started := filepath.Join(t.TempDir(), "started")
-		wantError(t, sweep(t, strings.Replace(database, "s3cret", "s3cret2", 1), "touch "+started), "password authentication failed")
+		started, mayWrite := sharedFile(t)
+		wantError(t, sweep(t, strings.Replace(database, "s3cret", "s3cret2", 1), "touch "+started, mayWrite), "password authentication failed")
 		if _, err := os.Stat(started); err == nil {
 			t.Error("the service was started")
 		}

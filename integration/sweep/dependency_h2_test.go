@@ -21,8 +21,7 @@ import (
 func TestDriversH2(t *testing.T) {
 	tier.Need(t, tier.Weekly)
 	pg := servertest.StartPostgres(t)
-	temp := t.TempDir() // the usual one contains the recipe's project, so a sweep keeps it closed
-	java := []string{"TMPDIR=" + temp, "JAVA_TOOL_OPTIONS=-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Djava.io.tmpdir=" + temp}
+	java := []string{"JAVA_TOOL_OPTIONS=-XX:TieredStopAtLevel=1 -XX:+UseSerialGC"}
 	wrong := append([]string{"WRONG=true"}, java...)
 
 	t.Run("the wrong one passes on H2", func(t *testing.T) {

@@ -3,6 +3,7 @@ package sweep_test
 
 import (
 	"os"
+	"path/filepath"
 	"runtime"
 	"sync"
 	"testing"
@@ -40,4 +41,10 @@ func lanes(t *testing.T, n int) (run func(name string, test func(*testing.T)), w
 			t.Run(name, test)
 		})
 	}, running.Wait
+}
+
+// sharedFile returns a path at which the runs of a sweep can leave something for the test, and the flag that lets them.
+func sharedFile(t *testing.T) (path, flag string) {
+	dir := t.TempDir()
+	return filepath.Join(dir, "shared"), "--may-write=" + dir
 }

@@ -47,7 +47,8 @@ func TestPartitionLagOfApplication(t *testing.T) {
 	t.Run("random keys", func(t *testing.T) {
 		tier.Need(t, tier.Full)
 		t.Parallel()
-		r := sweep(t, "random-keys", "--only=lag", "--env=LUCK="+filepath.Join(t.TempDir(), "luck"))
+		luck, mayWrite := sharedFile(t)
+		r := sweep(t, "random-keys", "--only=lag", "--env=LUCK="+luck, mayWrite)
 		wantState(t, r, result.Undecided)
 		wantCellWith(t, r, lag, overtaken)
 	})

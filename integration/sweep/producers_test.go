@@ -33,7 +33,7 @@ func sweep(t *testing.T, idempotent string) (code int, cells []sweepCell, keys m
 	dir := t.TempDir()
 	settings := append(commandtest.ConfluentFastRetries, "socket.timeout.ms=2000", "delivery.timeout.ms=10000", "enable.idempotence="+idempotent)
 	writer := commandtest.Writer(t, "confluent-kafka", append([]string{fmt.Sprint(sweepRecords), "each"}, settings...)...)
-	args := []string{"sweep", "--output", "json", "--delay", "4s"}
+	args := []string{"sweep", "--output", "json", "--delay", "4s", "--may-write", dir}
 	if kafka := os.Getenv("FENCEPOST_GATEWAY"); kafka == "" {
 		args = append(args, "--parallel", "8")
 	} else {

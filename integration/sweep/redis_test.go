@@ -6,7 +6,6 @@ import (
 	"net"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"slices"
 	"strings"
 	"syscall"
@@ -108,9 +107,9 @@ func TestDependencyRedis(t *testing.T) {
 
 func TestRedisCopyEndsWithAKilledSweep(t *testing.T) {
 	t.Parallel()
-	file := filepath.Join(t.TempDir(), "port")
+	file, mayWrite := sharedFile(t)
 	sweep := commandtest.Start(t, nil, "", commandtest.Path(t), "sweep", "--parallel", "1", "--input", "orders="+ordersFile(t), "--dependency", "REDIS_URL="+usersRedis(t),
-		"--setup", "echo {REDIS_URL.port} >"+file, "--", "sleep", "600")
+		"--setup", "echo {REDIS_URL.port} >"+file, mayWrite, "--", "sleep", "600")
 	tick := time.NewTicker(20 * time.Millisecond)
 	defer tick.Stop()
 	var port []byte

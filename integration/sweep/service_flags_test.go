@@ -199,9 +199,9 @@ func TestPausedProcessEnds(t *testing.T) {
 				}
 				return len(regexp.MustCompile(`(?m)^ *`+state+`.* inbox `+regexp.QuoteMeta(temp)).FindAll(all, -1))
 			}
-			marker := filepath.Join(t.TempDir(), "second")
+			marker, mayWrite := sharedFile(t)
 			line := `if [ $FENCEPOST_INSTANCE = 2 ]; then touch ` + marker + `; sleep 60; fi; "$@"; true`
-			args := slices.Concat([]string{"sweep", "--only", "fetch/after/pause"}, flagsOf(t, "inbox"), []string{"--", "sh", "-c", line, "sh"}, service(t, "inbox", "")[1:])
+			args := slices.Concat([]string{"sweep", "--only", "fetch/after/pause", mayWrite}, flagsOf(t, "inbox"), []string{"--", "sh", "-c", line, "sh"}, service(t, "inbox", "")[1:])
 			p := commandtest.Start(t, []string{"TMPDIR=" + temp}, "", commandtest.Path(t), args...)
 			commandtest.WaitUntil(t, "the second instance starts", func() bool { _, err := os.Stat(marker); return err == nil })
 			if n := processes("T"); n != 2 {

@@ -4,7 +4,6 @@ package sweep_test
 
 import (
 	"os"
-	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -18,25 +17,26 @@ func TestCheaperStarts(t *testing.T) {
 	t.Parallel()
 	tier.RequireProgram(t, "java", "default-jdk-headless")
 	produce := "echo a | " + commandtest.Kcat(t) + ` -P -E -b "$KAFKA_BOOTSTRAP_SERVERS" -t orders -X enable.idempotence=true`
+	const failsWithoutArchive = `case $JAVA_TOOL_OPTIONS in *AtExit*) set -- ${JAVA_TOOL_OPTIONS#*AtExit=}; rm -f "$1"; exit 1; esac`
 	for name, c := range map[string]struct {
 		flags                []string
 		java, then           string
 		level, archive, says string
 	}{
-		"unasked":                        {level: "1", archive: `\S+\.jsa`},
-		"--plain-starts":                 {flags: []string{"--plain-starts"}, level: "4"},
-		"the user's variable":            {flags: []string{"--env", "JAVA_TOOL_OPTIONS=-XX:TieredStopAtLevel=2"}, level: "2", archive: `\S+\.jsa`},
-		"the user's options":             {java: "-XX:TieredStopAtLevel=3 -XX:+UseParallelGC", level: "3", archive: `\S+\.jsa`},
-		"a JVM that rejects an option":   {then: `case $JAVA_TOOL_OPTIONS in *AtExit*) rm -f "${JAVA_TOOL_OPTIONS##*=}"; exit 1; esac`, level: "1", says: "--plain-starts"},
-		"a JVM that rejects the archive": {then: `case $JAVA_TOOL_OPTIONS in *SharedArchiveFile*) exit 1; esac`, level: "1", says: "--plain-starts"},
-		"a JVM whose output is hidden":   {java: "2>/dev/null", then: `case $JAVA_TOOL_OPTIONS in *AtExit*) rm -f "${JAVA_TOOL_OPTIONS##*=}"; exit 1; esac`, level: "1", says: "--plain-starts"},
-		"a script that fails with any":   {then: `test -z "$JAVA_TOOL_OPTIONS"`, level: "4", says: "JAVA_TOOL_OPTIONS"},
+		"unasked":                            {level: "1", archive: `\S+\.jsa`},
+		"--plain-starts":                     {flags: []string{"--plain-starts"}, level: "4"},
+		"the user's variable":                {flags: []string{"--env", "JAVA_TOOL_OPTIONS=-XX:TieredStopAtLevel=2"}, level: "2", archive: `\S+\.jsa`},
+		"the user's options":                 {java: "-XX:TieredStopAtLevel=3 -XX:+UseParallelGC", level: "3", archive: `\S+\.jsa`},
+		"a JVM that rejects an option":       {then: failsWithoutArchive, level: "1", says: "--plain-starts"},
+		"a JVM that rejects the archive":     {then: `case $JAVA_TOOL_OPTIONS in *SharedArchiveFile*) exit 1; esac`, level: "1", says: "--plain-starts"},
+		"a JVM whose output is hidden":       {java: "2>/dev/null", then: failsWithoutArchive, level: "1", says: "--plain-starts"},
+		"a script that fails with any other": {then: `test "$JAVA_TOOL_OPTIONS" = "-Djava.io.tmpdir=$TMPDIR"`, level: "4", says: "JAVA_TOOL_OPTIONS"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			file := filepath.Join(t.TempDir(), "options")
+			file, mayWrite := sharedFile(t)
 			script := strings.Join([]string{"java " + c.java + " -XX:+PrintFlagsFinal -version >" + file, c.then, produce}, "\n")
-			r, p := sweepProcess(t, []string{"JAVA_TOOL_OPTIONS="}, append(c.flags, "--only", "produce/after/disconnect/first", "--topic", "orders"), []string{"--", "sh", "-ec", script})
+			r, p := sweepProcess(t, []string{"JAVA_TOOL_OPTIONS="}, append(c.flags, mayWrite, "--only", "produce/after/disconnect/first", "--topic", "orders"), []string{"--", "sh", "-ec", script})
 			options, err := os.ReadFile(file)
 			if err != nil || !r.Passed() || !strings.Contains(p.Stderr.String(), c.says) {
 				t.Fatalf("want a pass that says %q: %v", c.says, err)
