@@ -42,6 +42,9 @@ func (p *Project) Open(need Need, own ...string) (f *Files, err error) {
 	if f.temp, err = makeTemp(); err != nil {
 		return nil, err
 	}
+	if os.Geteuid() == 0 {
+		os.Chmod(f.temp, os.ModeSticky|0o777) // as /tmp is, because root's program may switch users. If this fails, the others still work
+	}
 	if f.hasCopy() {
 		if f.workspace, err = p.takeCopy(need); err != nil {
 			Remove(f.temp)

@@ -257,6 +257,9 @@ func TestEachRunHasItsOwnTempDirectory(t *testing.T) {
 			cmd := f.Apply(process.Command{Env: []string{"JAVA_TOOL_OPTIONS=-Xmx1g", "TMPDIR=/chosen"}})
 			want(t, valueOf("JAVA_TOOL_OPTIONS", cmd.Env), "-Djava.io.tmpdir="+temp+" -Xmx1g")
 			want(t, valueOf("TMPDIR", cmd.Env), "/chosen")
+			if info, err := os.Stat(temp); err != nil || (info.Mode().Perm() == 0o777) != (os.Geteuid() == 0) {
+				t.Errorf("other users may use it only if root sweeps; got %v, %v", info, err)
+			}
 			t.Setenv("JAVA_TOOL_OPTIONS", "-Djava.io.tmpdir=/shell")
 			want(t, valueOf("JAVA_TOOL_OPTIONS", f.Apply(process.Command{}).Env), "-Djava.io.tmpdir=/shell -Djava.io.tmpdir="+temp)
 			shell(t, temp, "touch spool")
