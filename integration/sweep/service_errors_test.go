@@ -108,9 +108,10 @@ func TestServiceInterrupted(t *testing.T) {
 		t.Run(s.String(), func(t *testing.T) {
 			t.Parallel()
 			temp, program := t.TempDir(), service(t, "ledger", "commits-first")[1:]
-			runs, junit := commandtest.WriteFile(t, "runs", ""), commandtest.WriteFile(t, "report.xml", "old")
+			runs, mayWrite := sharedFile(t)
+			junit := commandtest.WriteFile(t, "report.xml", "old")
 			report, read := jsonReport(t)
-			args := slices.Concat([]string{"sweep", report, "--setup", "touch {dir}/log; tail -f {dir}/log &", "--teardown", "echo {run} >>" + runs, "--report", junit}, flagsOf(t, "ledger"),
+			args := slices.Concat([]string{"sweep", report, mayWrite, "--setup", "touch {dir}/log; tail -f {dir}/log &", "--teardown", "echo {run} >>" + runs, "--report", junit}, flagsOf(t, "ledger"),
 				[]string{"--", "sh", "-c", `"$@"; true`, "sh"}, program)
 			p := commandtest.Start(t, []string{"TMPDIR=" + temp}, "", commandtest.Path(t), args...)
 			p.Find(t, &p.Stderr, anyCell)

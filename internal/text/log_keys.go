@@ -65,13 +65,14 @@ func keysInLogs(logs []string) (keys []string) {
 	return keys
 }
 
-// isInRecord goes by the longest word of a key, because a log may put an id into a path or after a prefix, as in invoice-ID.
+// isInRecord reports whether a word looks like a key only because it contains an id, as in invoice-ID or orders/ID.
 func (s *SecretSet) isInRecord(key string) bool {
-	words := strings.FieldsFunc(key, isWordBreak)
-	if s == nil || len(words) == 0 {
+	if s == nil {
 		return false
 	}
+	words := strings.FieldsFunc(key, isWordBreak)
 	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.inRecords[slices.MaxFunc(words, func(a, b string) int { return len(a) - len(b) })]
+	others := slices.DeleteFunc(slices.Clone(words), func(word string) bool { return s.inRecords[word] })
+	s.mu.Unlock()
+	return len(others) < len(words) && KeysIn(strings.Join(others, "-")) == nil
 }

@@ -8,6 +8,7 @@ func TestKeysInLogs(t *testing.T) {
 	hidden := map[string]string{
 		"404 Client Error for url: https://hooks.example.com/services/" + key:     "404 Client Error for url: https://hooks.example.com/services/***",
 		"Max retries exceeded with url: /services/T01/B02/" + key + " (Caused by": "Max retries exceeded with url: *** (Caused by",
+		"cannot call /orders/" + id + "/" + key[:20]:                              "cannot call ***",
 		"Incorrect credentials provided: tk_" + key + ".":                         "Incorrect credentials provided: ***.",
 		"GET https://api.example.com/v1/alerts?key=" + key + "&order=" + id:       "GET https://api.example.com/v1/alerts?key=***&order=" + id,
 		`{"level":"error","msg":"denied","with":"` + key + `"}`:                   `{"level":"error","msg":"denied","with":"***"}`,

@@ -1,8 +1,8 @@
 package play
 
 import (
-	"cmp"
 	"fmt"
+	"strings"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
@@ -25,21 +25,22 @@ func collectKeysInLogs(s *spec.Spec, r *recording.Recording, failure error) {
 	s.TableSecrets.AddKeysIn(printed, func(word string) bool { return isInInput(s, word) })
 }
 
-// httpCalls returns the method and the path of each HTTP call that a report may show.
+// httpCalls returns each HTTP call that a report may show. It gives the path a host, so that only the key in it is hidden.
 func httpCalls(s *spec.Spec, r *recording.Recording) (calls []string) {
 	isHTTP := map[string]bool{}
 	for _, d := range s.DependencySpecs {
 		isHTTP[d.Name] = d.Kind() == dependency.HTTP
 	}
-	for _, act := range r.Acts {
-		if isHTTP[act.Dependency] {
-			calls = append(calls, cmp.Or(act.Uncut, act.Text))
+	add := func(dependency, call string) {
+		if isHTTP[dependency] {
+			calls = append(calls, strings.Replace(call, " /", " http://localhost/", 1))
 		}
 	}
+	for _, act := range r.Acts {
+		add(act.Dependency, act.WholeText())
+	}
 	for _, event := range r.Events {
-		if isHTTP[event.Dependency] {
-			calls = append(calls, event.Text)
-		}
+		add(event.Dependency, event.Text)
 	}
 	return calls
 }
