@@ -307,6 +307,8 @@ var (
 	testLog = regexp.MustCompile(`(?m)^=== \w+ +(?:TestSweep/)?(\S+)\n((?:    .*\n)+)`)
 	// unstable matches the indent and position of a message, and a line about a goroutine, because their order varies.
 	unstable = regexp.MustCompile(`(?m)^.*\.go:\d+\).*\n|^    (\w+\.go:\d+: |    )`)
+	// manyBatches matches the batches of manyInFlight. The client fills them while it connects, so their number varies.
+	manyBatches = regexp.MustCompile(`(200 records in) \d+`)
 )
 
 // messagesOf returns what some cells have logged, and whether they have failed.
@@ -320,7 +322,7 @@ func messagesOf(t *testing.T, out string, cells []string) (messages string) {
 		if strings.Contains(out, "--- FAIL: TestSweep/"+name+" ") {
 			name += " fails"
 		}
-		messages += "=== " + name + "\n" + unstable.ReplaceAllString(log, "")
+		messages += "=== " + name + "\n" + manyBatches.ReplaceAllString(unstable.ReplaceAllString(log, ""), "$1 N")
 	}
 	for _, name := range cells {
 		if !strings.Contains(messages, "=== "+strings.TrimSuffix(name, "*")) {
