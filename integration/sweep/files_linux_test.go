@@ -79,7 +79,7 @@ func TestCommandsShareTheCopy(t *testing.T) {
 	}
 }
 
-// Runs that read the project in place would share each lock on its files, here the one that the test holds.
+// The test holds a lock on a file of the project, and the program takes the same lock. That works only if each run has its own copy.
 func TestLargeProjectIsCopied(t *testing.T) {
 	t.Parallel()
 	dir := confinedFolder(t)

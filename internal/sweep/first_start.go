@@ -85,6 +85,6 @@ func StartOnce(ctx context.Context, o Options, warn func(string)) (*Start, error
 	start.HasConnected, start.Reads, start.Asks, start.Listens = habits.Broker || len(r.Survey.Unknown) > 0, habits.Topics, r.Survey.Unknown, habits.Ports
 	start.HasExited, start.Output = r.Ending == recording.Exited || r.Ending == recording.Crashing, s.secrets().Learn(r.Output).Redact(r.Output)
 	start.UsualBroker, start.ExitCode = otherserver.UsualAddress().FindString(r.Output), r.ExitCode
-	start.Partitions, start.Names = r.Survey.Partitions, s.spec.TableSecrets.Names()
+	start.Partitions, start.Names = r.Survey.Partitions, s.spec.FoundSecrets.Names()
 	return start, nil
 }

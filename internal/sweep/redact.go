@@ -28,7 +28,7 @@ func (s *session) secrets() *text.Redactor {
 	if s.spec.RequestFile != nil {
 		o.Secrets = slices.Concat(o.Secrets, s.spec.RequestFile.KnownSecrets())
 	}
-	return o.Redactor().With(s.spec.TableSecrets)
+	return o.Redactor().With(s.spec.FoundSecrets)
 }
 
 // redact returns a text of ours that is no part of a result without its secrets.

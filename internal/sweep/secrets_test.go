@@ -74,11 +74,11 @@ func TestSecretOfAColumn(t *testing.T) {
 			if c.isEarly {
 				r.Survey.Early = rows
 			}
-			s := &spec.Spec{Input: &spec.Input{Index: compare.NewIndex(input)}, TableSecrets: new(text.SecretSet)}
+			s := &spec.Spec{Input: &spec.Input{Index: compare.NewIndex(input)}, FoundSecrets: new(text.SecretSet)}
 			play.CollectSecrets(s, r)
 
 			report := &result.Result{Untested: []string{"row " + c.value}, Remedies: result.Remedies{"row " + c.value: "fill " + c.value}}
-			report.SetSecrets(new(Options).Redactor().With(s.TableSecrets))
+			report.SetSecrets(new(Options).Redactor().With(s.FoundSecrets))
 			report.Redact()
 			want := c.value
 			if c.isHidden {

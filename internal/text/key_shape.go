@@ -37,7 +37,7 @@ var (
 	webScheme = Regexp(`^(?i:http|ws)s?$`)
 	letterRun = Regexp(`[A-Za-z\d]+`)
 	hexRun    = Regexp(`^(?:0x)?(?:[\da-f]+|[\dA-F]+)$`)
-	uuid      = Regexp(`^[[:xdigit:]]{8}(?:-[[:xdigit:]]{4}){3}-[[:xdigit:]]{12}$`)
+	uuid      = Regexp(`^` + uuidPattern + `$`)
 	ulid      = Regexp(`^0[\dA-HJKMNP-TV-Z]{25}$`)
 
 	// hashLabel matches the end of a text after which hex digits are no key, as in GIT_COMMIT=, --rev, sha256: or /commit/.

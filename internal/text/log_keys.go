@@ -9,13 +9,16 @@ import (
 // This file finds the keys in a program's log. They may come from a file or a vault that we never see, so only their shape gives them away.
 // A generated id has the same shape, but it also occurs in a record.
 
+const uuidPattern = `[[:xdigit:]]{8}(?:-[[:xdigit:]]{4}){3}-[[:xdigit:]]{12}`
+
 // neverKey matches a UUID, and an address in memory as in a stack trace.
-var neverKey = Regexp(`[[:xdigit:]]{8}(?:-[[:xdigit:]]{4}){3}-[[:xdigit:]]{12}|\b0x[[:xdigit:]]{1,16}\b`)
+var neverKey = Regexp(uuidPattern + `|\b0x[[:xdigit:]]{1,16}\b`)
 
 // isWordBreak reports whether a character ends a run of ASCII letters and digits.
 func isWordBreak(r rune) bool {
 	isLetter := 'a' <= r && r <= 'z' || 'A' <= r && r <= 'Z'
-	return !isLetter && (r < '0' || r > '9')
+	isDigit := '0' <= r && r <= '9'
+	return !isLetter && !isDigit
 }
 
 // AddRecord notes the words in a field of a record or a row, so that AddKeysIn does not take an id for a key.

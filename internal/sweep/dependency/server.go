@@ -1,8 +1,8 @@
 // Package dependency puts a proxy between a service and a server that it calls: a database, an HTTP API or any other. The
 // proxy sees each call, and can cut or hold one. It listens on loopback only. The package knows nothing of Kafka or cells.
 //
-// A proxy has no login of its own. If the server admits the sweep without a password, as with peer authentication, whoever Run.Listen
-// accepts can reach the copy with the sweep's role.
+// A proxy has no login of its own. If the server admits the sweep without a password, as with peer authentication, every client
+// of the proxy reaches the copy with the sweep's role. So Run.Listen may restrict who can connect.
 package dependency
 
 import (

@@ -12,7 +12,7 @@ import (
 
 // collectKeysInLogs adds the keys that a run has printed, or has put into the URL of a call, to the secrets of the Spec. failure may quote the output of a command, and may be nil.
 func collectKeysInLogs(s *spec.Spec, r *recording.Recording, failure error) {
-	s.TableSecrets.AddRecord([]byte(r.Name))
+	s.FoundSecrets.AddRecord([]byte(r.Name))
 	for sink, records := range r.WithUnnamed(nil).Outputs {
 		if kind, _ := compare.SplitSink(sink); kind != compare.CallsSink { // a call to an API is where a key belongs
 			s.NoteRecords(records)
@@ -22,7 +22,7 @@ func collectKeysInLogs(s *spec.Spec, r *recording.Recording, failure error) {
 	for _, entry := range r.Log.Entries {
 		printed = append(printed, entry.Text)
 	}
-	s.TableSecrets.AddKeysIn(printed, func(word string) bool { return isInInput(s, word) })
+	s.FoundSecrets.AddKeysIn(printed, func(word string) bool { return isInInput(s, word) })
 }
 
 // httpCalls returns each HTTP call that a report may show. It gives the path a host, so that only the key in it is hidden.

@@ -20,12 +20,12 @@ import (
 func CollectSecrets(s *spec.Spec, r *recording.Recording) {
 	r = r.WithUnnamed(nil)
 	for _, name := range namesIn(s, r) {
-		s.TableSecrets.AddNames(name, naming.PlainName(name, r.Name))
+		s.FoundSecrets.AddNames(name, naming.PlainName(name, r.Name))
 	}
 	eachCell(r.Outputs, func(_, column string, value []byte) {
 		// A column such as dedup_token may have the ids of the input, by which a report names the records.
 		if text.IsSecretField(column, "") && !s.Input.Index.HasWord(string(value)) {
-			s.TableSecrets.Add(string(value))
+			s.FoundSecrets.Add(string(value))
 		}
 	})
 	if r.Survey == nil {
@@ -34,7 +34,7 @@ func CollectSecrets(s *spec.Spec, r *recording.Recording) {
 	eachCell(r.Survey.Early, func(sink, column string, value []byte) {
 		isKey := slices.ContainsFunc(r.Survey.Tables[sink], func(c compare.Column) bool { return c.Key && c.Name == column })
 		if isOriginalSecret(s, column, string(value), isKey) {
-			s.TableSecrets.Add(string(value))
+			s.FoundSecrets.Add(string(value))
 		} else if isKey {
 			collectFromKey(s, string(value))
 		}
@@ -78,7 +78,7 @@ func collectFromKey(s *spec.Spec, key string) {
 	label := ""
 	for _, part := range keyPart().FindAllString(key, -1) {
 		if isSecretPart(label, part) && !isInInput(s, part) {
-			s.TableSecrets.Add(part)
+			s.FoundSecrets.Add(part)
 		}
 		label = part
 	}

@@ -19,9 +19,9 @@ func TestSecretsInKeys(t *testing.T) {
 		"quota:" + customer:                "quota:" + customer,
 		"customerPreferencesByAccount::17": "customerPreferencesByAccount::17",
 	} {
-		s := &spec.Spec{Input: &spec.Input{Index: compare.NewIndex(input)}, TableSecrets: new(text.SecretSet)}
+		s := &spec.Spec{Input: &spec.Input{Index: compare.NewIndex(input)}, FoundSecrets: new(text.SecretSet)}
 		collectFromKey(s, key)
-		if got := text.NewRedactor().With(s.TableSecrets).Learn(key).Redact(key); got != want {
+		if got := text.NewRedactor().With(s.FoundSecrets).Learn(key).Redact(key); got != want {
 			t.Errorf("got %s, want %s", got, want)
 		}
 	}

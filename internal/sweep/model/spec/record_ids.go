@@ -11,11 +11,11 @@ const MaxNotedRecords = 10_000
 // NoteRecords keeps the ids in some records or rows from being hidden as keys, if the program logs them.
 func (s *Spec) NoteRecords(records []compare.Record) {
 	for _, r := range records[:min(len(records), MaxNotedRecords)] {
-		s.TableSecrets.AddRecord(r.Key)
-		s.TableSecrets.AddRecord(r.Value)
+		s.FoundSecrets.AddRecord(r.Key)
+		s.FoundSecrets.AddRecord(r.Value)
 		for _, h := range r.Headers {
 			if !text.IsSecretField(h.Key, "") {
-				s.TableSecrets.AddRecord(h.Value)
+				s.FoundSecrets.AddRecord(h.Value)
 			}
 		}
 	}

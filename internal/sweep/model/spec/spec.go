@@ -55,7 +55,7 @@ type Spec struct {
 
 	WarnOfNearMisses func(find func() []string) // calls find only in the first run
 	Brokers          *otherserver.Brokers       // that the runs have found so far
-	TableSecrets     *text.SecretSet            // the same, in tables and in logs
+	FoundSecrets     *text.SecretSet            // that the runs have found so far, in tables and in logs
 	RealData         *realdata.Index            // see GuardRealData
 	Originals        *originals.Watch           // nil in a plain single run
 	Project          *workdir.Project           // nil in a plain single run
@@ -65,7 +65,7 @@ type Spec struct {
 // New checks a program and reads its files. It calls notice for what the user should know.
 func New(p Program, t pace.Timers, timeout time.Duration, notice func(string)) (s *Spec, err error) {
 	s = &Spec{Program: p, Timers: cmp.Or(t, pace.DefaultTimers), Timeout: timeout, Brokers: otherserver.NewBrokers(new(net.Dialer).DialContext)}
-	s.TableSecrets, s.Cluster = new(text.SecretSet), protect.New(p.MayChange)
+	s.FoundSecrets, s.Cluster = new(text.SecretSet), protect.New(p.MayChange)
 	var once sync.Once
 	s.WarnOfNearMisses = func(find func() []string) {
 		once.Do(func() {

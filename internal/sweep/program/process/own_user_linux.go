@@ -34,7 +34,12 @@ func (l ownUserListener) Accept() (net.Conn, error) {
 func isFromOwnUser(conn net.Conn) bool {
 	client, server := conn.RemoteAddr().String(), conn.LocalAddr().String()
 	return slices.ContainsFunc(readTCPSocketsAt(uint16(conn.RemoteAddr().(*net.TCPAddr).Port)), func(c connection) bool {
-		isClient := c.local.String() == client && c.remote.String() == server
-		return isClient && c.inode != "0" && (c.user == 0 || c.user == os.Geteuid())
+		if c.local.String() != client || c.remote.String() != server {
+			return false
+		}
+		if c.inode == "0" {
+			return false // closed
+		}
+		return c.user == 0 || c.user == os.Geteuid()
 	})
 }
