@@ -55,8 +55,8 @@ mongo() { "$python" -c "import pymongo; client = pymongo.MongoClient('127.0.0.1'
 # A member of a replica set sends its own address to drivers, and a single server does not.
 start_mongodb() {
   move 27017
-  mkdir data
-  serve mongod --dbpath data --bind_ip 127.0.0.1 --port "${moved[27017]}" --nounixsocket --replSet tests
+  mkdir "$work/mongodb-data" # outside the project, because it is too large to be copied for each run
+  serve mongod --dbpath "$work/mongodb-data" --bind_ip 127.0.0.1 --port "${moved[27017]}" --nounixsocket --replSet tests
   await mongo "client.admin.command('replSetInitiate', {'_id': 'tests', 'members': [{'_id': 0, 'host': '127.0.0.1:${moved[27017]}'}]})"
   await mongo 'assert client.is_primary'
   mongo "for name in 'billing', 'sweep_mine': client[name].ledger.insert_one({'order_id': 'o-01'})"
