@@ -14,7 +14,7 @@ import (
 // judge describes the outcome of a cell, and reports whether it fails the test, as an undecided cell does.
 func (r *result) judge(c cell.Cell, s *settings) (report string, fails bool) {
 	end := ended.End{
-		Hung: r.hung, Reached: !r.reaction.FiredAt.IsZero() && !r.reaction.AwaitsRefresh,
+		Hung: r.hung, Reached: r.isReached(),
 		BeforeProduce: r.reaction.BeforeProduce, SentAgain: r.reaction.SentAgain, Waited: r.returnedAt.Sub(r.reaction.FiredAt),
 	}
 	v := r.verdict

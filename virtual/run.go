@@ -35,6 +35,7 @@ type run struct {
 	cluster   *protect.Cluster // nil in virtual time, which has no real cluster
 	watchdog  *watchdog        // play sets it in virtual time
 	pools     *pools           // nil if they are not emptied
+	coverage  *coverage        // of the whole sweep; nil without faults
 }
 
 // play makes the run.

@@ -31,7 +31,7 @@ import (
 // [kafkatest.Broker.ExpectStored] has named. A function that does not return fails its cell, and so does a run that
 // is UNDECIDED. [kafkatest.SweepAllow] accepts further outcomes.
 //
-// A cell passes if its fault is not reached. go test -run needs a cell's name from its beginning, as in
+// A cell passes if its fault is not reached, but the sweep fails as UNDECIDED if no cell is reached. go test -run needs a cell's name from its beginning, as in
 // -run TestEveryFault/produce/after/drop, and prints ok if no cell matches.
 //
 // The default of [kafkatest.SweepDelay] is a minute, and a long outage lasts ten without [kafkatest.SweepOutage].
@@ -68,16 +68,18 @@ func Sweep(t *testing.T, produce func(ctx context.Context, b *kafkatest.Broker) 
 		t.Fatalf("fencepost: even without faults, %v", err)
 	}
 
-	cells, notes := config.Select(ended.AllCells(base.workload, base.sharedPartition(), base.topics(), config.Lengths()))
+	cells, notes, err := config.Select(ended.AllCells(base.workload, base.sharedPartition(), base.topics(), config.Lengths()))
 	if base.hasWeakAcks() && !ended.CanLose(base.workload, base.hasAcks1()) {
 		notes = append(notes, "not tried: a crash of the leader, which loses records because the client lacks acks=all; add kafkatest.Brokers(3)")
 	}
 	for _, note := range notes {
 		t.Logf("fencepost: %s", note)
 	}
-	if len(cells) == 0 {
-		t.Fatalf("fencepost: %s", ended.NoCell)
+	if err != nil {
+		t.Fatalf("fencepost: %v", err)
 	}
+	plain.coverage = new(coverage)
+	defer plain.coverage.check(t)
 	var runs []run
 	for _, cell := range cells {
 		r := plain
@@ -123,6 +125,7 @@ func testCell(t *testing.T, r run) bool {
 		if played, err = r.play(t); err != nil {
 			t.Fatal(err)
 		}
+		r.coverage.add(*r.cell, played, r.settings)
 		if report, breaks := played.judge(*r.cell, r.settings); breaks {
 			t.Error(report)
 		} else {

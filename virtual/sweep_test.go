@@ -249,10 +249,29 @@ var sweeps = map[string]struct {
 		produce: threeOrders(sendOnce), broker: []kafkatest.Option{kafkatest.Fault("drop after produce times=all")},
 		saves: []string{ownLog},
 	},
-	"missing topic": {produce: threeOrders(sendOnce, kgo.DefaultProduceTopic("other")), want: []string{`kafkatest.Topic("other", 1)`}},
-	"no record":     {produce: func(context.Context, *kafkatest.Broker) error { return nil }, saves: []string{ownLog}},
-	"no cell":       {produce: threeOrders(sendOnce), only: []string{"dorp"}, want: []string{`SweepOnly("dorp") matches no cell`, "leave no cell"}},
-	"a port":        {produce: threeOrders(sendOnce), broker: []kafkatest.Option{kafkatest.Listen("127.0.0.1:0")}, want: []string{"uses the network"}},
+	"missing topic":              {produce: threeOrders(sendOnce, kgo.DefaultProduceTopic("other")), want: []string{`kafkatest.Topic("other", 1)`}},
+	"no record":                  {produce: func(context.Context, *kafkatest.Broker) error { return nil }, saves: []string{ownLog}},
+	"no cell":                    {produce: threeOrders(sendOnce), only: []string{"dorp"}, want: []string{`SweepOnly("dorp") matches no cell`}},
+	"one pattern without a cell": {produce: threeOrders(sendOnce), only: []string{"drop", "end_txn"}, want: []string{`SweepOnly("end_txn") matches no cell`}},
+	"no fault happens":           {produce: fewerBatchesInCells(), only: []string{"produce/after/drop/last"}, want: []string{"UNDECIDED"}},
+	"a port":                     {produce: threeOrders(sendOnce), broker: []kafkatest.Option{kafkatest.Listen("127.0.0.1:0")}, want: []string{"uses the network"}},
+}
+
+// fewerBatchesInCells returns a correct producer that sends three batches in its first call, and then only one.
+func fewerBatchesInCells() producer {
+	isFirst := true
+	return func(ctx context.Context, b *kafkatest.Broker) error {
+		if isFirst {
+			isFirst = false
+			return threeOrders(sendOnce)(ctx, b)
+		}
+		client, err := kgo.NewClient(kgo.SeedBrokers(b.Addr()), kgo.Dialer(b.Dial), kgo.DefaultProduceTopic("orders"), kgo.ProducerLinger(time.Second))
+		if err != nil {
+			return err
+		}
+		defer client.Close()
+		return client.ProduceSync(ctx, kgo.StringRecord("a"), kgo.StringRecord("b"), kgo.StringRecord("c")).FirstErr()
+	}
 }
 
 // intercepted returns a correct producer whose requests pass through f.

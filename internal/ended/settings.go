@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/cell"
-	"github.com/fencepostmq/fencepost/internal/lists"
 	"github.com/fencepostmq/fencepost/internal/protect"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 )
@@ -54,25 +53,30 @@ func (s *Settings[Option]) Allows(c cell.Cell, o cell.Outcome, v *verdict.Report
 	return slices.ContainsFunc(append(OtherNames(c, o, v), o), func(name cell.Outcome) bool { return Allows(allowed, c, name) })
 }
 
-// NoCell is the error of a sweep in which Select returns no cell.
-const NoCell = "SweepOnly and SweepSkip leave no cell; see fencepost docs cells#select-and-allow-cells"
+const seeSelection = "see fencepost docs cells#select-and-allow-cells"
 
-// Select returns the cells that the patterns choose, and a note for each pattern of Only or Allow that matches no cell.
-func (s *Settings[Option]) Select(all []cell.Cell) (cells []cell.Cell, notes []string) {
-	check := func(option string, entries []string) {
-		for _, entry := range entries {
-			pattern, _, _ := strings.Cut(entry, "=")
-			if !slices.ContainsFunc(all, func(c cell.Cell) bool { return c.Matches(pattern) }) {
-				notes = append(notes, fmt.Sprintf("%s(%q) matches no cell of this sweep", option, entry))
-			}
+// Select returns the cells that the patterns choose, and a note for each pattern of Allow that matches no cell.
+// It returns an error if a pattern of Only matches none, or if no cell is left.
+func (s *Settings[Option]) Select(all []cell.Cell) (cells []cell.Cell, notes []string, err error) {
+	lacksCell := func(entry string) bool {
+		pattern, _, _ := strings.Cut(entry, "=")
+		return !slices.ContainsFunc(all, func(c cell.Cell) bool { return c.Matches(pattern) })
+	}
+	if i := slices.IndexFunc(s.Only, lacksCell); i >= 0 {
+		return nil, nil, fmt.Errorf("SweepOnly(%q) matches no cell of this sweep; %s", s.Only[i], seeSelection)
+	}
+	for _, entry := range s.Allow {
+		if !(Selector{Pattern: entry}).IsName(outcomes) && lacksCell(entry) {
+			notes = append(notes, fmt.Sprintf("SweepAllow(%q) matches no cell of this sweep", entry))
 		}
 	}
-	check("SweepOnly", s.Only)
-	check("SweepAllow", lists.Filter(s.Allow, func(entry string) bool { return !Selector{Pattern: entry}.IsName(outcomes) }))
 	for _, c := range all {
 		if Selects(c, s.Only, s.Skip) {
 			cells = append(cells, c)
 		}
 	}
-	return cells, notes
+	if cells == nil {
+		return nil, notes, fmt.Errorf("SweepOnly and SweepSkip leave no cell; %s", seeSelection)
+	}
+	return cells, notes, nil
 }
