@@ -107,8 +107,9 @@ func rowsOf(kind string, content []reply, isFixed func(string) bool) (rows []row
 		if r, ok := asRow(content, isFixed); ok {
 			return []row{r}
 		}
+		return rowsOfFields(content, isFixed)
 	}
-	if kind == "hash" || kind == "zset" {
+	if kind == "zset" {
 		for pair := range slices.Chunk(content, 2) {
 			rows = append(rows, row{memberColumn: pair[0].text, valueColumn: pair[len(pair)-1].text})
 		}
@@ -128,6 +129,30 @@ func rowsOf(kind string, content []reply, isFixed func(string) bool) (rows []row
 	return rows
 }
 
+// rowsOfFields returns a row for each field of a hash. Its value is in a column with the fixed part of the field's name, such as played for
+// played:arena-1. In one column for all, a single text or time would keep every number from being compared.
+func rowsOfFields(pairs []reply, isFixed func(string) bool) (rows []row) {
+	columns := map[string]bool{}
+	for pair := range slices.Chunk(pairs, 2) {
+		field := pair[0].text
+		fixed := slices.DeleteFunc(strings.Split(field, ":"), func(part string) bool { return part == "" || !isFixed(part) || email().MatchString(part) })
+		column := columnOf(cmp.Or(strings.Join(fixed, ":"), valueColumn))
+		columns[column] = true
+		rows = append(rows, row{memberColumn: field, column: pair[len(pair)-1].text})
+	}
+	if len(columns) > maxFields { // the names are data after all, as in a count of words
+		return rowsOf("zset", pairs, isFixed)
+	}
+	return rows
+}
+
+func columnOf(field string) string {
+	if field == keyColumn || field == memberColumn {
+		return field + "_field"
+	}
+	return field
+}
+
 // maxFields is the number of fields of a hash that is one row.
 const maxFields = 100
 
@@ -135,11 +160,8 @@ const maxFields = 100
 func asRow(pairs []reply, isFixed func(string) bool) (r row, ok bool) {
 	r, ok = row{}, len(pairs) <= 2*maxFields
 	for pair := range slices.Chunk(pairs[:min(len(pairs), 2*maxFields)], 2) {
-		field := pair[0].text
-		if ok = ok && isFixed(field); field == keyColumn || field == memberColumn {
-			field += "_field"
-		}
-		r[field] = pair[len(pair)-1].text
+		ok = ok && isFixed(pair[0].text)
+		r[columnOf(pair[0].text)] = pair[len(pair)-1].text
 	}
 	return r, ok
 }
