@@ -25,7 +25,8 @@ import (
 //  6. A field with more than maxValues values is data: 12 countries in 50 records.
 //  7. A header, a result, or a field that is named like a status or a method selects a handler: payment_method.
 //  8. The record's key is data. So is a field with three or more values of which none is rare: 5 customers with 10 records each.
-//  9. Any other field selects a handler: express, with true and false.
+//  9. A field that only identifies a user is data. It is named like one, or its values pair up with those of an id: name with player_id.
+//  10. Any other field selects a handler: express, with true and false.
 
 const (
 	// maxValues is the number of values up to which a field may select a handler. Shapes have the same limit.
@@ -43,13 +44,14 @@ type feature struct {
 
 // A field has the units of one source by their values.
 type field struct {
-	name     string
-	isResult bool
-	values   map[string][]int // nil once there are more than maxNames
-	count    int              // of the units that have it
-	isKey    bool             // it always has the value of the record's key
-	isCommon bool             // all units of the source have it
-	features []*feature
+	name      string
+	isResult  bool
+	values    map[string][]int // nil once there are more than maxNames
+	count     int              // of the units that have it
+	isKey     bool             // it always has the value of the record's key
+	isCommon  bool             // all units of the source have it
+	mirrorsID bool             // each of its values goes with exactly one value of an id
+	features  []*feature
 }
 
 // findFeatures gives each unit its features: its path, the values that may select a handler, and its shape.
@@ -150,7 +152,24 @@ func (c *chooser) fieldsOf(units []int) (all []*field) {
 			all = append(all, f)
 		}
 	}
+	for _, f := range all {
+		f.mirrorsID = slices.ContainsFunc(all, f.mirrors)
+	}
 	return all
+}
+
+// mirrors reports whether a field splits the units exactly as another does, which has ids.
+func (f *field) mirrors(id *field) bool {
+	if id.isResult || len(f.values) != len(id.values) {
+		return false
+	}
+	if !id.hasIDs() && !naming.IsUser(id.name) {
+		return false
+	}
+	groups := slices.Collect(maps.Values(id.values))
+	return lists.Every(slices.Collect(maps.Values(f.values)), func(units []int) bool {
+		return slices.ContainsFunc(groups, func(other []int) bool { return slices.Equal(units, other) })
+	})
 }
 
 // collectFields groups the Fields of the units, or else their Results, by name.
@@ -289,8 +308,17 @@ func commonEnds(values []string) (prefix, suffix string) {
 
 // isData reports whether a field with few values is probably a customer or the like. Nothing proves that, so a report names such a field.
 func (f *field) isData() bool {
-	if f.isResult || f.isType() || naming.IsSelector(f.name) {
+	if f.isType() || naming.IsSelector(f.name) {
 		return false // such as payments.status, eventType and payment_method
+	}
+	if naming.IsUser(f.name) {
+		return true
+	}
+	if f.mirrorsID && len(f.values) > 2 { // two values pair up by chance
+		return true
+	}
+	if f.isResult {
+		return false
 	}
 	if f.isKey {
 		return true

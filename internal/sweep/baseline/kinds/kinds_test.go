@@ -48,11 +48,15 @@ func TestChoose(t *testing.T) {
 		want     []string
 		data     string
 	}{
-		"one handler":     {func(i int) string { return fmt.Sprint(">ledger cents=", i%3) }, []string{"1:  (20)"}, ""},
-		"a rare value":    {func(i int) string { return ">ledger art=" + when(i%9 == 8, "refund", "payment") }, []string{"1: art=payment (18)", "8: art=refund (2)"}, ""},
-		"a header":        {func(i int) string { return ">ledger header~x=" + cycle(i, "a", "b", "c") }, []string{"1: header x=b (7)", "2: header x=c (6)", "3: header x=a (7)"}, ""},
-		"even types":      {func(i int) string { return ">ledger type=" + cycle(i, "o.v1.a", "o.v1.b", "o.v1.c") }, []string{"1: type=o.v1.b (7)", "2: type=o.v1.c (6)", "3: type=o.v1.a (7)"}, ""},
-		"even customers":  {func(i int) string { return ">ledger who=" + cycle(i, "ana", "bo", "cem") }, []string{"1:  (20)"}, "who"},
+		"one handler":    {func(i int) string { return fmt.Sprint(">ledger cents=", i%3) }, []string{"1:  (20)"}, ""},
+		"a rare value":   {func(i int) string { return ">ledger art=" + when(i%9 == 8, "refund", "payment") }, []string{"1: art=payment (18)", "8: art=refund (2)"}, ""},
+		"a header":       {func(i int) string { return ">ledger header~x=" + cycle(i, "a", "b", "c") }, []string{"1: header x=b (7)", "2: header x=c (6)", "3: header x=a (7)"}, ""},
+		"even types":     {func(i int) string { return ">ledger type=" + cycle(i, "o.v1.a", "o.v1.b", "o.v1.c") }, []string{"1: type=o.v1.b (7)", "2: type=o.v1.c (6)", "3: type=o.v1.a (7)"}, ""},
+		"even customers": {func(i int) string { return ">ledger who=" + cycle(i, "ana", "bo", "cem") }, []string{"1:  (20)"}, "who"},
+		"a rare user":    {func(i int) string { return ">ledger userName=" + when(i%9 == 8, "bo", "ana") }, []string{"1:  (20)"}, "userName"},
+		"the name of an id": {func(i int) string {
+			return fmt.Sprintf(">ledger who=%s p=p-%d", cycle(min(i, 2), "ana", "bo", "cem"), min(i, 2))
+		}, []string{"1:  (20)"}, "who"},
 		"the key":         {func(i int) string { return fmt.Sprintf(">ledger key=%s who=%[1]s", cycle(i, "ana", "bo")) }, []string{"1:  (20)"}, "key who"},
 		"too many values": {func(i int) string { return ">ledger art=" + string(rune('a'+max(0, i-11))) }, []string{"1:  (20)"}, "art"},
 		"numeric types":   {func(i int) string { return fmt.Sprint(">ledger type=", 1+i%3) }, []string{"1: type=2 (7)", "2: type=3 (6)", "3: type=1 (7)"}, ""},

@@ -58,6 +58,11 @@ var (
 	selector    = text.Regexp(`(?i)^header |(method|status|state)(_?name)?$`)
 )
 
+var user = text.Regexp(`(?i)(^|[. _-])((user|customer|player|account|member|author|owner|buyer|seller|sender|recipient|tenant|merchant)[._-]?(id|name)?|(first|last|nick|display|full)_?name|e_?mail)$`)
+
+// IsUser reports whether a field is named like the identity of a person or a company, such as customer or userName.
+func IsUser(field string) bool { return user().MatchString(field) }
+
 var camelHump = text.Regexp(`([a-z\d])([A-Z])`)
 
 // IsBookkeeping reports whether a path ends in a field that a fault changes in a correct program, too, such as meta.retryCount.
