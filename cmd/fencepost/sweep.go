@@ -49,8 +49,8 @@ sweep reads fencepost.yaml. Start with fencepost docs quickstart.
 
 Exit codes:
   0  PASSED
-  1  FAILED: a cell breaks or could not run, --forbid matches, or Ctrl-C
-  2  invalid flags, or the program cannot be tested; the error says why
+  1  FAILED: a cell breaks, --forbid matches, or Ctrl-C
+  2  invalid flags, or the program or a cell cannot be run; the error says why
   3  UNDECIDED: the report says what would decide it`,
 		Example: `  fencepost sweep --input orders=orders.jsonl \
     --dependency DATABASE_URL=postgres://localhost/billing -- ./billing
@@ -251,7 +251,9 @@ func (f *sweepFlags) sweep(cmd *cobra.Command, args []string) error {
 	}
 	if q := result.Question; q != nil {
 		q.Allow = text.ShellLine(result.RedactCommand(answerCommand(cmd.Flags(), args, q.IfRight()))...)
-		q.Forbid = text.ShellLine(result.RedactCommand(answerCommand(cmd.Flags(), args, q.IfBug()))...)
+		if ifBug := q.IfBug(); len(ifBug) > 0 {
+			q.Forbid = text.ShellLine(result.RedactCommand(answerCommand(cmd.Flags(), args, ifBug))...)
+		}
 	}
 	return f.conclude(cmd, result, err)
 }

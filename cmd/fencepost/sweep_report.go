@@ -35,6 +35,9 @@ func (f *sweepFlags) conclude(cmd *cobra.Command, r *result.Result, sweepErr err
 		return err
 	case r.State() == result.Undecided:
 		return exitCode(exitUndecided)
+	case r.RunError() != nil && !r.Interrupted:
+		fmt.Fprintln(cmd.ErrOrStderr(), "fencepost:", r.RunError())
+		return exitCode(exitError)
 	}
 	return exitCode(exitFailed)
 }

@@ -11,6 +11,7 @@ import (
 // These designs use the Redis of REDIS_URL.
 func init() {
 	designs["redis-balance"] = func() { handleOrders(addToBalance) }
+	designs["redis-totals"] = func() { handleOrders(addToTotals) }
 	for name, handle := range map[string]func(*kgo.Client, order) error{"redis-lease": leaseOrder, "redis-counter": countOrder} {
 		designs[name] = func() {
 			database = open("DATABASE_URL")
@@ -31,6 +32,19 @@ func addToBalance(_ *kgo.Client, o order) error {
 		command = fmt.Sprintf("HINCRBY %saccount:%s cents %d", os.Getenv("KEY_PREFIX"), o.Customer, o.Cents)
 	}
 	_, err := askRedis(command)
+	return err
+}
+
+// addToTotals has no guard against repeats. Its hash has a total, and a text whose field is named after the order.
+// With the bug "varies", it adds to a total that differs in each run.
+func addToTotals(_ *kgo.Client, o order) error {
+	if bug == "varies" {
+		o.Cents += os.Getpid()
+	}
+	if _, err := askRedis(fmt.Sprintf("HSET totals:%s state:%s paid", o.Customer, o.ID)); err != nil {
+		return err
+	}
+	_, err := askRedis(fmt.Sprintf("HINCRBY totals:%s cents %d", o.Customer, o.Cents))
 	return err
 }
 

@@ -84,7 +84,7 @@ func TestApplicationMemory(t *testing.T) {
 		"--env", "PORT={port:web}", "--dependency", "DATABASE_URL=" + postgres.Get(t).NewDatabase(t, schema),
 	}, service(t, "api", ""))...)
 	<-p.Ended // on a busy machine it takes longer than wait allows
-	if code := p.Wait(t); code != 0 || !strings.Contains(p.Stdout.String(), "DATABASE_URL/after/kill/POST-orders.1") {
+	if code := p.Wait(t); code != 0 || !strings.Contains(p.Stdout.String(), "DATABASE_URL/after/kill/POST-orders.insert-orders") {
 		t.Errorf("exit code %d", code)
 	}
 }

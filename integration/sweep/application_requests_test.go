@@ -27,7 +27,7 @@ func TestApplicationWithKeyInBody(t *testing.T) {
 }
 
 func testApplicationWithKeyInBody(t *testing.T, server sqlServer) {
-	afterCommit := []string{"--only", "DATABASE_URL/after/kill/POST-rpc.1"}
+	afterCommit := []string{"--only", "DATABASE_URL/after/kill/POST-rpc.insert-orders"}
 	t.Run("a retry", func(t *testing.T) {
 		t.Parallel()
 		r := sweepCommand(t, nil, slices.Concat(afterCommit, keyInBody), withKeyInBody.args(t, server, "key-in-memory"))
@@ -71,13 +71,13 @@ func TestApplicationWithOperations(t *testing.T) {
 }
 
 func testApplicationWithOperations(t *testing.T, server sqlServer) {
-	r := sweepCommand(t, nil, []string{"--only", "DATABASE_URL/after/kill/POST-rpc.1"}, withOperations.args(t, server, "pays-in-parts"))
+	r := sweepCommand(t, nil, []string{"--only", "DATABASE_URL/after/kill/POST-rpc.insert-orders", "--only", "DATABASE_URL/after/kill/POST-rpc.update-orders"}, withOperations.args(t, server, "pays-in-parts"))
 	wantFinding(t, r, problem{outcome: cell.HalfDone, mistake: cause.LacksTransaction, sink: "ledger", name: "POST /rpc (line 24)", data: data{"orders"}})
 	var got []string
 	for _, c := range r.Cells {
 		got = append(got, fmt.Sprint(c.Position, " ", c.Request, " ", c.Outcome))
 	}
-	if want := []string{"POST-rpc.1 POST /rpc (line 12) exactly once", "POST-rpc@2.1 POST /rpc (line 24) half done"}; !slices.Equal(got, want) {
+	if want := []string{"POST-rpc.insert-orders POST /rpc (line 12) exactly once", "POST-rpc@2.update-orders POST /rpc (line 24) half done"}; !slices.Equal(got, want) {
 		t.Errorf("the cells are %q, want %q", got, want)
 	}
 }

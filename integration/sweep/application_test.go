@@ -68,14 +68,14 @@ func testApplicationBugs(t *testing.T, server sqlServer) {
 		{withOutbox, "sends-first", "DATABASE_URL/before/cut", problem{outcome: cell.HalfDone, mistake: cause.WritesApart, sink: "orders", data: data{"503"}}, !quick},
 		{withOutbox, "deletes-at-shutdown", "sigterm", problem{outcome: cell.Lost, mistake: cause.RelayDrops, data: data{"201"}}, !quick},
 		{application{"api-publications", "orders.http"}, "forgets-at-start", "produce/before/kill", problem{outcome: cell.HalfDone, mistake: cause.RelayDrops}, !quick},
-		{withKeys, "key-after", "DATABASE_URL/after/kill/POST-orders.1", problem{outcome: cell.Duplicated, mistake: cause.WeakKey, sink: "orders", data: data{"201"}}, !quick},
-		{withKeys, "key-before", "DATABASE_URL/after/kill/POST-orders.1", problem{outcome: cell.Lost, mistake: cause.WeakKey, data: data{"201"}}, !quick},
+		{withKeys, "key-after", "DATABASE_URL/after/kill/POST-orders.insert-orders", problem{outcome: cell.Duplicated, mistake: cause.WeakKey, sink: "orders", data: data{"201"}}, !quick},
+		{withKeys, "key-before", "DATABASE_URL/after/kill/POST-orders.insert-idempotency_keys", problem{outcome: cell.Lost, mistake: cause.WeakKey, data: data{"201"}}, !quick},
 		{withKeys, "checks-first", "twice", problem{outcome: cell.Duplicated, mistake: cause.WeakKey}, !quick},
 		{withLogin, "commits-first", "produce/before/kill/POST-orders-id-pay", problem{outcome: cell.HalfDone, sink: "payments", name: "POST /orders/{id}/pay (line 30)"}, !quick},
-		{accepting, "in-memory", "DATABASE_URL/before/kill/POST-orders.1", problem{outcome: cell.Lost, mistake: cause.RespondsEarly, data: data{"202"}}, !quick},
+		{accepting, "in-memory", "DATABASE_URL/before/kill/POST-orders.insert-orders", problem{outcome: cell.Lost, mistake: cause.RespondsEarly, data: data{"202"}}, !quick},
 		{threeProcesses, "books-again", "relay:produce/after/kill", problem{outcome: cell.Duplicated, mistake: cause.RepeatsWork, sink: "ledger", process: "worker", data: data{"relay"}}, quick},
-		{threeProcesses, "marks-first", "worker:DATABASE_URL/after/kill/POST-orders.1", problem{outcome: cell.Lost, mistake: cause.MarksBeforeWork, sink: "ledger"}, !quick},
-		{threeProcesses, "books-in-parts", "worker:DATABASE_URL/after/kill/POST-orders.1", problem{outcome: cell.Lost, mistake: cause.MarksBeforeWork, sink: "ledger", records: 1}, !quick},
+		{threeProcesses, "marks-first", "worker:DATABASE_URL/after/kill/POST-orders.insert-inbox", problem{outcome: cell.Lost, mistake: cause.MarksBeforeWork, sink: "ledger"}, !quick},
+		{threeProcesses, "books-in-parts", "worker:DATABASE_URL/after/kill/POST-orders.insert-ledger*", problem{outcome: cell.Lost, mistake: cause.MarksBeforeWork, sink: "ledger", records: 1}, !quick},
 		{threeProcesses, "checks-then-books", "worker:pause", problem{outcome: cell.Duplicated, mistake: cause.RepeatsWork, sink: "ledger", process: "worker"}, quick},
 		{threeProcesses, "retries-from-memory", "worker:DATABASE_URL/before/cut", problem{outcome: cell.Lost, mistake: cause.CommitsEarly, sink: "inbox", data: data{"ledger"}}, !quick},
 		{threeProcesses, "latest", "worker:fetch/after/kill/first", beginsLate, !quick},
@@ -114,11 +114,8 @@ func TestApplicationThatCancels(t *testing.T) {
 
 func testApplicationThatCancels(t *testing.T, server sqlServer) {
 	args := application{"api", "orders-with-cancel.http"}.args(t, server, "commits-first")
-	r := sweepCommand(t, nil, []string{"--only", "produce/before/kill/POST-orders-id-cancel", "--only", "end_txn"}, args)
+	r := sweepCommand(t, nil, []string{"--only", "produce/before/kill/POST-orders-id-cancel"}, args)
 	wantFinding(t, r, problem{outcome: cell.HalfDone, sink: "cancellations", data: data{"orders"}})
-	if !hasUntried(r, "--only end_txn") {
-		t.Errorf("the report does not name the pattern without a cell: %v", r.NotTried)
-	}
 }
 
 // TestApplicationAtBadEvent has a worker that exits at an event which it cannot read.
@@ -172,7 +169,7 @@ func TestRightApplications(t *testing.T) {
 
 func testRightApplications(t *testing.T, server sqlServer) {
 	for a, quickCells := range map[application]string{
-		forwarding: "", withOutbox: "", withKeys: "", accepting: "", withLogin: "DATABASE_URL/*/kill/POST-orders.1", threeProcesses: "worker:offset_commit",
+		forwarding: "", withOutbox: "", withKeys: "", accepting: "", withLogin: "DATABASE_URL/*/kill/POST-orders.insert-orders", threeProcesses: "worker:offset_commit",
 	} {
 		t.Run(a.String(), func(t *testing.T) {
 			if a == forwarding {
@@ -228,7 +225,7 @@ func testApplicationPromises(t *testing.T, server sqlServer) {
 		wantFinding(t, sweep(t, "--only", "produce/after/kill", "--expect", "orders=exactly-once"), problem{outcome: cell.Duplicated, mistake: cause.Resends, sink: "orders"})
 	})
 	t.Run("--retry", func(t *testing.T) {
-		wantFinding(t, sweep(t, "--only", "DATABASE_URL/after/cut/POST-orders.1", "--retry"), problem{outcome: cell.Duplicated, mistake: cause.WeakKey, data: data{"Idempotency-Key"}})
+		wantFinding(t, sweep(t, "--only", "DATABASE_URL/after/cut/POST-orders.insert-orders", "--retry"), problem{outcome: cell.Duplicated, mistake: cause.WeakKey, data: data{"Idempotency-Key"}})
 	})
 }
 

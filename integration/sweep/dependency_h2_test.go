@@ -33,7 +33,7 @@ func TestDriversH2(t *testing.T) {
 		}
 	})
 	t.Run("the wrong one breaks with the recipe", func(t *testing.T) {
-		r := sweepH2Recipe(t, pg, wrong, "--only", "SPRING_DATASOURCE_URL/after/kill/POST-orders.1")
+		r := sweepH2Recipe(t, pg, wrong, "--only", "SPRING_DATASOURCE_URL/after/kill/POST-orders")
 		wantFinding(t, r, problem{outcome: cell.WrongValue, sink: "accounts", direction: tooLow, data: data{"202", "balance", "100000", "100300", "COMMIT"}})
 	})
 	t.Run("the right one passes with the recipe", func(t *testing.T) {

@@ -60,7 +60,9 @@ func readReport(t *testing.T, report string, code int) (r result.Result) {
 		t.Fatalf("exit code %d: %v", code, err)
 	}
 	want := 0
-	if r.Broken > 0 || slices.ContainsFunc(r.Notes, func(n note.Note) bool { return n.Forbidden }) {
+	if r.RunError() != nil {
+		want = 2
+	} else if r.Broken > 0 || slices.ContainsFunc(r.Notes, func(n note.Note) bool { return n.Forbidden }) {
 		want = 1
 	} else if r.Question != nil {
 		want = 3

@@ -55,7 +55,7 @@ func TestORMApplication(t *testing.T) {
 	if err := fixture.DependOn("../orm"); err != nil {
 		t.Fatal(err)
 	}
-	const python, ofAnn, ofBo = "../../.cache/orm/bin/python ", "worker:DATABASE_URL/after/kill/POST-orders@3.1", "worker:DATABASE_URL/after/kill/POST-orders@2.1"
+	const python, ofAnn, ofBo = "../../.cache/orm/bin/python ", "worker:DATABASE_URL/after/kill/POST-orders@3", "worker:DATABASE_URL/after/kill/POST-orders@2"
 	sweep := func(t *testing.T, variant, only string) result.Result {
 		t.Parallel()
 		flags := []string{"--only", only, "--requests", "../orm/orders.http", "--topic", "orders", "--dependency", "DATABASE_URL=" + server.NewDatabase(t, "SELECT 1")}

@@ -36,12 +36,12 @@ func testApplicationBugsOfTwoRequests(t *testing.T, server sqlServer) {
 	}{
 		{"api-relays", "reads-by-id", "slow-commit", problem{outcome: cell.Lost, mistake: cause.RelayPasses, sink: "orders", name: "POST /orders (line 9)", data: data{"201", "15"}}},
 		{"api-confirms", "sends-first", "slow-commit", problem{outcome: cell.WrongValue, mistake: cause.WritesApart, sink: "orders", data: data{"status"}}},
-		{"api-locks", "overwrites", "request/before/lost-update/POST-orders.1",
+		{"api-locks", "overwrites", "request/before/lost-update/POST-orders.update-stock",
 			problem{outcome: cell.Unexpected, mistake: cause.LosesUpdate, sink: "orders", name: "POST /orders (line 4)", records: 1, data: data{"201", "16"}}},
-		{"api-locks", "checks-then-takes", "request/before/lost-update/POST-orders.2",
+		{"api-locks", "checks-then-takes", "request/before/lost-update/POST-orders.update-stock-2",
 			problem{outcome: cell.WrongValue, mistake: cause.LosesUpdate, sink: "stock", data: data{"units", "-1", "22", "201", "409"}}},
 		{"api-seats", "checks-then-books", "lost-update", problem{outcome: cell.Duplicated, mistake: cause.LosesUpdate, sink: "seats", records: 1, data: data{"201", "409"}}},
-		{"api-salts", "overwrites", "request/before/lost-update/POST-orders.1", problem{outcome: cell.WrongValue, mistake: cause.LosesUpdate, sink: "stock", data: data{"units"}}},
+		{"api-salts", "overwrites", "request/before/lost-update/POST-orders.update-stock", problem{outcome: cell.WrongValue, mistake: cause.LosesUpdate, sink: "stock", data: data{"units"}}},
 	} {
 		t.Run(c.design+"/"+c.bug, func(t *testing.T) {
 			if c.bug != "reads-by-id" {

@@ -58,11 +58,11 @@ func TestProducesNothing(t *testing.T) {
 	}
 }
 
-// Scripts look for a pattern without a cell in either list.
 func TestOnlyWithoutCell(t *testing.T) {
 	t.Parallel()
-	r := sweepCommand(t, nil, []string{"--only", "produce/after/disconnect/first", "--only", "offset_commit"}, service(t, "transfer", ""))
-	if !hasUntried(r, "--only offset_commit") || len(r.Untested) != 1 || !strings.Contains(r.Untested[0], "--only offset_commit") {
-		t.Errorf("not tried are %v, and untested %q", r.NotTried, r.Untested)
+	args := []string{"--only", "produce/after/disconnect/first", "--only", "offset_commit"}
+	code, r, _ := sweepWithReports(t, nil, append(args, service(t, "transfer", "")...)...)
+	if code != 2 || len(r.Cells) > 0 || !strings.Contains(r.Error, "--only offset_commit") {
+		t.Errorf("exit code %d after %d cells, with the error %q", code, len(r.Cells), r.Error)
 	}
 }

@@ -50,7 +50,7 @@ func TestDependencyRedis(t *testing.T) {
 		command := service(t, design, bug)
 		t.Parallel()
 		flags = append(flags, "--input", "orders="+ordersFile(t), "--dependency", "REDIS_URL="+usersRedis(t))
-		if design != "redis-balance" {
+		if design != "redis-balance" && design != "redis-totals" {
 			flags = append(flags, "--dependency", "DATABASE_URL="+newBilling(t, postgres.Get(t)), "--expect", "ledger=exactly-once")
 		}
 		return sweepCommand(t, nil, flags, command)
@@ -64,6 +64,16 @@ func TestDependencyRedis(t *testing.T) {
 	t.Run("keys are the only outputs", func(t *testing.T) {
 		r := sweep(t, "redis-balance", "repeats", "--only", "REDIS_URL/after/cut/1")
 		wantFinding(t, r, problem{outcome: cell.WrongValue, direction: tooHigh, data: data{"REDIS_URL.account.cents", "account:cem", "528", "526", "o-02"}})
+	})
+	t.Run("a number beside a text in one hash", func(t *testing.T) {
+		r := sweep(t, "redis-totals", "", "--only", "REDIS_URL/after/cut/2")
+		wantFinding(t, r, problem{outcome: cell.WrongValue, direction: tooHigh, data: data{"REDIS_URL.totals.cents"}})
+	})
+	t.Run("a counter that can't be compared", func(t *testing.T) {
+		wantQuestion(t, sweep(t, "redis-totals", "varies", "--list"), result.Question{Ignore: []string{"REDIS_URL.totals.cents"}})
+	})
+	t.Run("the same with --ignore", func(t *testing.T) {
+		wantState(t, sweep(t, "redis-totals", "varies", "--list", "--ignore", "REDIS_URL.totals.cents"), result.Passed)
 	})
 	t.Run("a script", func(t *testing.T) {
 		r := sweep(t, "redis-balance", "", "--only", "REDIS_URL/after/cut/1", "--copy", "REDIS_URL")

@@ -79,7 +79,7 @@ func TestDependencyRoutes(t *testing.T) {
 		return sweepCommand(t, nil, append(flags, api, "--requests=../testdata/orders.http", "--env=PORT={port:web}", withTables(t, "api.sql")), command)
 	}
 	t.Run("a failed request has made only a query", func(t *testing.T) {
-		wantQuestion(t, sweepRequests(t, "", "--only=PAYMENTS_URL/after/kill/POST-orders.1"), aboutScore)
+		wantQuestion(t, sweepRequests(t, "", "--only=PAYMENTS_URL/after/kill/POST-orders.post-risk-score"), aboutScore)
 	})
 	t.Run("an application charges twice", func(t *testing.T) {
 		tier.Need(t, tier.Full)

@@ -3,14 +3,16 @@ package cell
 import (
 	"strconv"
 	"strings"
+
+	"github.com/fencepostmq/fencepost/internal/text"
 )
 
-// AtAnyCall returns the name of a cell without the number of its call. That pattern still matches after a fix has shifted the numbers,
-// as a SELECT before the INSERT does.
+// AtAnyCall returns the name of a cell without its call. That pattern still matches after a fix has changed the calls,
+// as a SELECT or another INSERT before the INSERT does.
 func AtAnyCall(c Cell) string {
 	if c.Request != "" {
-		if route, step, _ := strings.Cut(c.Position, "."); isNumber(step) {
-			c.Position = route
+		if IsAtWrite(c) {
+			c.Position = c.Route()
 		}
 		return c.Name()
 	}
@@ -23,6 +25,17 @@ func AtAnyCall(c Cell) string {
 	}
 	return pattern
 }
+
+// IsAtWrite reports whether the position of an application's cell names a write to a dependency, as POST-orders.insert-invoices does.
+func IsAtWrite(c Cell) bool {
+	return c.Request != "" && c.API != "produce" && c.Position != c.Route()
+}
+
+// callNumber matches the end of POST-orders.2 and of POST-orders.[12].
+var callNumber = text.Regexp(`\.(\d+|\[[\d-]+\])$`)
+
+// HasCallNumber reports whether a pattern or a position ends with a number where an application's cell has the name of a write.
+func HasCallNumber(pattern string) bool { return callNumber().MatchString(pattern) }
 
 func isNumber(s string) bool {
 	_, err := strconv.Atoi(s)

@@ -9,8 +9,8 @@ func TestAtAnyCall(t *testing.T) {
 	}{
 		"DB/after/kill":                        {Cell{API: "DB", Position: "1"}, "2"},
 		"worker:DB/after/kill@orders-9":        {Cell{Process: "worker", API: "DB", Position: "3@orders-9", Kind: "orders-9"}, "12@orders-9"},
-		"DB/after/kill/POST-orders":            {Cell{API: "DB", Position: "POST-orders.1", Request: "POST /orders"}, "POST-orders.2"},
-		"DB/after/kill/POST-orders@2":          {Cell{API: "DB", Position: "POST-orders@2.2", Request: "POST /orders"}, "POST-orders@2.1"},
+		"DB/after/kill/POST-orders":            {Cell{API: "DB", Position: "POST-orders.insert-orders", Request: "POST /orders"}, "POST-orders.insert-inbox"},
+		"DB/after/kill/POST-orders@2":          {Cell{API: "DB", Position: "POST-orders@2.update-stock", Request: "POST /orders"}, "POST-orders@2.insert-inbox"},
 		"produce/after/kill/POST-orders.audit": {Cell{API: "produce", Position: "POST-orders.audit", Request: "POST /orders"}, "POST-orders.audit"},
 		"produce/after/kill/last":              {Cell{API: "produce", Position: "last"}, "last"},
 	} {

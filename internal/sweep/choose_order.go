@@ -30,8 +30,13 @@ const (
 
 // calibrateInOrder runs the program without faults. order is nil for side by side.
 func (s *session) calibrateInOrder(ctx context.Context, order *spec.Order) (*baseline.Baseline, error) {
+	return s.calibrateLayout(ctx, order, s.partitions.count)
+}
+
+// calibrateLayout is calibrateInOrder with a number of partitions, see spec.Spec.Partitions.
+func (s *session) calibrateLayout(ctx context.Context, order *spec.Order, partitions int32) (*baseline.Baseline, error) {
 	program := *s.spec
-	program.Partitions = s.partitions.count
+	program.Partitions = partitions
 	if order == nil {
 		return s.calibrateWith(ctx, &program)
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/play/runner"
 	"github.com/fencepostmq/fencepost/internal/text"
@@ -25,6 +26,8 @@ type partitionChoice struct {
 	count   int32 // see spec.Spec.Partitions
 	isFinal bool
 	whyOne  string // what was wrong with two partitions, if one is chosen
+
+	two *baseline.Baseline // see baseline.ChosenPartitions.Two
 
 	// These say what any run without faults has shown.
 	hasChosen, hasSetback atomic.Bool
@@ -61,6 +64,8 @@ func (s *session) choosePartitions(ctx context.Context) (*baseline.Baseline, err
 	switch {
 	case errTwo != nil && !s.mayBeDueToPartitions(errTwo):
 		return nil, errTwo
+	case disagrees(errTwo):
+		s.notice(againInOne + "its outputs vary with two")
 	case errTwo != nil:
 		s.notice(againInOne + "it fails with two")
 	case two.Partitions.Misfit != "":
@@ -81,6 +86,9 @@ func (s *session) choosePartitions(ctx context.Context) (*baseline.Baseline, err
 	}
 	if s.partitions.whyOne != "" {
 		s.partitions.isFinal = true
+		if errTwo == nil && two.Partitions.Misfit == "" && two.Program == spec.Service {
+			s.partitions.two = two
+		}
 		return one, nil
 	}
 
@@ -116,6 +124,9 @@ func whyOnePartition(two *baseline.Baseline, errTwo error, one *baseline.Baselin
 
 // untried says why the cells have not had several partitions.
 func (c *partitionChoice) untried(b *baseline.Baseline) []trial.Untried {
+	if c.two != nil {
+		return trial.NotTried("several partitions, except in the cells that need them", c.whyOne, "--topic NAME:2")
+	}
 	if c.whyOne != "" {
 		return trial.NotTried("several partitions", c.whyOne, "--topic NAME:2")
 	}

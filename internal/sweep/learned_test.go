@@ -74,8 +74,12 @@ func TestLastBatch(t *testing.T) {
 func TestProfileOfWorker(t *testing.T) {
 	b, _ := apiWithWorker.learn(t)
 	request := b.Profile.Requests[0]
-	calls := strings.Join(request.Consuming, "\n")
-	if !strings.Contains(calls, "INSERT INTO ledger") || strings.Contains(calls, "INSERT INTO orders") || strings.Contains(calls, "OffsetCommit") {
+	var shapes []string
+	for caller := range request.Roles {
+		shapes = append(shapes, caller.Shape)
+	}
+	calls := strings.Join(shapes, "\n")
+	if !strings.Contains(calls, "insert into ledger") || strings.Contains(calls, "insert into orders") || strings.Contains(calls, "OffsetCommit") {
 		t.Errorf("want only the calls of the worker, got:\n%s", calls)
 	}
 	worker := request.Processes[slices.IndexFunc(request.Processes, func(p trial.ProcessProfile) bool { return p.Name == "worker" })]

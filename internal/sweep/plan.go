@@ -22,6 +22,9 @@ import (
 func (o *Options) allTrials(b *baseline.Baseline) ([]trial.Trial, []trial.Untried) {
 	if b.Program.KeepsRunning() {
 		all, left := faults.Plan(&b.Profile)
+		if two := b.Partitions.Two; two != nil {
+			all, left = faults.AddTwoPartitions(all, left, &two.Profile)
+		}
 		faults.MarkQuick(all)
 		return append(all, o.namedKills(b)...), append(b.Profile.HiddenCalls(), left...)
 	}
@@ -62,7 +65,13 @@ func (o *Options) plan(b *baseline.Baseline) (chosen []trial.Trial, left []trial
 	if b.Program == spec.Application || len(profile.Processes) > 1 { // their cells depend on the program, so a shard goes by their names alone
 		possible = nil
 	}
+	if err := o.checkCallNumbers(b, all); err != nil {
+		return nil, nil, err
+	}
 	if slices.ContainsFunc(all, includes) {
+		if err := o.checkMatches(all); err != nil {
+			return nil, nil, err
+		}
 		chosen = o.choose(all, possible, includes)
 		for i := range chosen {
 			chosen[i].MayKill = o.expectsKills(profile, chosen[i].Cell)
@@ -109,6 +118,14 @@ func (o *Options) planCells(b *baseline.Baseline, r *result.Result) ([]trial.Tri
 	}
 	keepCommandAtError(trials)
 	return trials, left, err
+}
+
+// inAllShards returns the trials that would run without --shard.
+func (o *Options) inAllShards(b *baseline.Baseline) []trial.Trial {
+	whole := *o
+	whole.Shard = Shard{}
+	trials, _, _ := whole.planCells(b, &result.Result{}) // the plan of this shard has the error, too
+	return trials
 }
 
 // keepQuick returns the trials that --quick runs, and adds the others to what is left out.

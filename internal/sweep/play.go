@@ -78,11 +78,9 @@ func (s *session) playCells(b *baseline.Baseline, trials []trial.Trial, earlier 
 		s.advise(forecast, left)
 		confirmed = s.announce(c, confirmed)
 	}
-	if b.Program.KeepsRunning() && b.Spec.Input.Order == nil && len(b.Spec.Input.Topics) > 1 {
-		config.InOrder = func(ctx context.Context) (*baseline.Baseline, error) {
-			s.notice(againInOrder)
-			return s.calibrateInOrder(ctx, b.OrderWithSameCells())
-		}
+	config.InOrder = func(ctx context.Context, b *baseline.Baseline) (*baseline.Baseline, error) {
+		s.notice(againInOrder)
+		return s.calibrateLayout(ctx, b.OrderWithSameCells(), b.Spec.Partitions)
 	}
 	cells := schedule.New(s.ctx, config)
 	defer cells.Stop() // no cell needs the runs that still go on
@@ -104,8 +102,13 @@ func (s *session) playCells(b *baseline.Baseline, trials []trial.Trial, earlier 
 			r.Cells = append(r.Cells, *c)
 		}
 	}
+	failsAnyway := slices.ContainsFunc(r.Cells, func(c result.CellResult) bool { return c.Breaks })
+	if b.Program == spec.Service && !failsAnyway && !cells.IsStopped() {
+		missed := r.MissedBasicFaults(result.Plan{Chosen: trials, Selected: o.inAllShards(b)})
+		s.runAgain(cells, missed, withPatience(b, trials), r, "waiting longer for a write that did not come")
+	}
 	if earlier != nil && !cells.IsStopped() && o.Repeat <= 1 {
-		s.runAgain(cells, result.ToRunAgain(earlier, r.Cells, o.cellNames(b)), trials, r)
+		s.runAgain(cells, result.ToRunAgain(earlier, r.Cells, o.cellNames(b)), trials, r, "before a bug is called gone")
 	}
 	if cells.IsSplit() {
 		return nil, splitError{isChosen: b.HasChosenInput()}
@@ -124,12 +127,22 @@ func (o *Options) policy(program *spec.Spec, earlier *result.Result) result.Poli
 	return result.Policy{Allow: o.Allow, Forbid: o.forbidden, Skipped: o.Skip, Unproven: whyNothingIsProved(program)}.Since(earlier)
 }
 
+// withPatience returns the trials with a longer wait for their faults.
+func withPatience(b *baseline.Baseline, trials []trial.Trial) []trial.Trial {
+	trials = slices.Clone(trials)
+	for i := range trials {
+		trials[i].AwaitsTrap = true
+		trials[i].ExtraTime += 2 * (b.Spec.Timers.Stalled + b.Spec.Wait)
+	}
+	return trials
+}
+
 // runAgain runs the trials with some indexes once more, and adds those runs to their cells.
-func (s *session) runAgain(cells *schedule.Scheduler, indexes []int, trials []trial.Trial, r *result.Result) {
+func (s *session) runAgain(cells *schedule.Scheduler, indexes []int, trials []trial.Trial, r *result.Result, why string) {
 	if len(indexes) == 0 {
 		return
 	}
-	s.notice("running " + text.Plural(len(indexes), "cell") + " again, before a bug is called gone")
+	s.notice("running " + text.Plural(len(indexes), "cell") + " again, " + why)
 	var again []trial.Trial
 	for _, i := range indexes {
 		again = append(again, trials[i])

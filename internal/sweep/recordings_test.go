@@ -33,10 +33,10 @@ var recordedSweeps = []recordedSweep{
 	{design: "api", bug: "commits-first", requests: "orders.http", only: []string{"produce/before/kill"}, want: []string{"half done: writes-apart in orders"}},
 	{design: "api", bug: "commits-first", as: "api-cancels", requests: "orders-with-cancel.http", only: []string{"produce/before/kill/POST-orders-id-cancel"}, want: []string{"half done: writes-apart in cancellations"}},
 	{design: "api", bug: "commits-first", as: "api-pays", requests: "orders-with-login.http", only: []string{"produce/before/kill/POST-orders-id-pay"}, want: []string{"half done: writes-apart in payments"}},
-	{design: "api", bug: "key-after", requests: "orders-with-key.http", only: []string{"DATABASE_URL/after/kill/POST-orders.1"}, want: []string{"duplicated: weak-key in orders", "repeated"}},
-	{design: "api", requests: "orders.http", only: []string{"DATABASE_URL/before/cut/POST-orders.1", "produce/after/kill"}, want: []string{"repeated"}},
+	{design: "api", bug: "key-after", requests: "orders-with-key.http", only: []string{"DATABASE_URL/after/kill/POST-orders.insert-orders"}, want: []string{"duplicated: weak-key in orders", "repeated"}},
+	{design: "api", requests: "orders.http", only: []string{"DATABASE_URL/before/cut/POST-orders.insert-orders", "produce/after/kill"}, want: []string{"repeated"}},
 	{design: "api-worker", bug: "books-again", requests: "orders.http", only: []string{"relay:produce/after/kill"}, want: []string{"duplicated: repeats-work in ledger", "repeated"}},
-	{design: "api-worker", bug: "marks-first", requests: "orders.http", only: []string{"worker:DATABASE_URL/after/kill/POST-orders.1"}, want: []string{"lost: marks-before-work in ledger"}},
+	{design: "api-worker", bug: "marks-first", requests: "orders.http", only: []string{"worker:DATABASE_URL/after/kill/POST-orders.insert-inbox"}, want: []string{"lost: marks-before-work in ledger"}},
 }
 
 func TestRecordings(t *testing.T) { checkSweeps(t, recordedSweeps) }

@@ -111,13 +111,13 @@ func TestRepeatOfApplication(t *testing.T) {
 			request := trial.RequestProfile{
 				Label: method + " /files", Route: method + "-files",
 				Processes: []trial.ProcessProfile{{Name: "api", Instance: 1, Outputs: []string{"files", "audit"}, Produces: 2}},
-				Calls:     []trial.Calls{{Dependency: "DB", Points: []dependency.Point{{Writes: true}}}},
+				Calls:     []trial.Calls{{Dependency: "DB", Points: []dependency.Point{{Writes: true, Txn: &dependency.Transaction{Writes: []dependency.Write{{Shape: "save"}}}}}}},
 			}
 			further := request
 			further.Index, further.Route = 1, trial.OperationName(request.Route, 2)
 			program := spec.Program{Requests: "files.http", Processes: []string{"api=./api"}, Dependencies: []string{"DB=postgres://localhost/shop"}}
 			b := &baseline.Baseline{Spec: &spec.Spec{Program: program}, Program: spec.Application, Profile: trial.Profile{Requests: []trial.RequestProfile{request, further}}}
-			checkPlanRepeats(t, b, "api:DB/after/kill/"+method+"-files.1", "api:produce/before/kill/"+method+"-files@2.audit")
+			checkPlanRepeats(t, b, "api:DB/after/kill/"+method+"-files.save", "api:produce/before/kill/"+method+"-files@2.audit")
 		})
 	}
 }

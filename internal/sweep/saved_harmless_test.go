@@ -34,7 +34,7 @@ var (
 	// opensBreaker fails five requests, of which the first two are stored. No run without faults leaves out just the other three.
 	opensBreaker = recordedSweep{
 		design: "api-breaker", requests: "six-orders.http", schema: "harmless.sql", broker: []kafkatest.Option{kafkatest.Ignore("audit")},
-		only: list{"DATABASE_URL/before/cut/POST-orders.2"}, outcome: cell.Undecided, mentions: list{"UNDECIDED"},
+		only: list{"DATABASE_URL/before/cut/POST-orders.insert-audit"}, outcome: cell.Undecided, mentions: list{"UNDECIDED"},
 	}
 )
 

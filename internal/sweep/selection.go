@@ -10,7 +10,6 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/ended"
-	"github.com/fencepostmq/fencepost/internal/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/faults"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/note"
@@ -52,7 +51,12 @@ func (s Selection) flags() string {
 
 // hasTimeFor reports whether Quick lets a trial run.
 func (s Selection) hasTimeFor(t trial.Trial) bool {
-	return !s.Quick || t.IsQuick || slices.Contains(s.needed, t.Name())
+	return !s.Quick || t.IsQuick || s.needs(t)
+}
+
+// needs reports whether a trial has shown a bug in the earlier report, see result.CellsWithBugs.
+func (s Selection) needs(t trial.Trial) bool {
+	return slices.Contains(s.needed, t.Name()) || slices.Contains(s.needed, cell.AtAnyCall(t.Cell))
 }
 
 // requests reports whether a pattern that matches the cell spells out a word.
@@ -89,7 +93,7 @@ func (s Selection) selectsService(profile *trial.Profile, t trial.Trial) bool {
 	if isLenient && slices.ContainsFunc(s.Skip, func(pattern string) bool { return faults.MatchesKill(profile, t.Cell, pattern) }) {
 		return false
 	}
-	if t.IsRedundant && len(s.Only) == 0 && !slices.Contains(s.needed, t.Name()) {
+	if t.IsRedundant && len(s.Only) == 0 && !s.needs(t) {
 		return false
 	}
 	namesKind := func(pattern string) bool { return t.Kind != "" && cell.KindIn(pattern) != "" && t.Matches(pattern) }
@@ -118,25 +122,15 @@ func (s Selection) choose(plan, possible []trial.Trial, includes func(trial.Tria
 	return chosen
 }
 
-// unmatched returns the patterns of Only for which a plan has no cell.
-func (s Selection) unmatched(plan []trial.Trial) []string {
-	return lists.Filter(s.Only, func(pattern string) bool {
-		return !slices.ContainsFunc(plan, func(t trial.Trial) bool { return t.Matches(pattern) })
-	})
-}
-
 // atAnyPosition returns a pattern of Only without its position and record, if only those keep it from matching. For example, a fix adds
 // a BEGIN, and the INSERT of DATABASE_URL/after/kill/1 becomes call 2. Or a second delivery no longer doubles the record of kill@orders-3.
 func (s Selection) atAnyPosition(plan []trial.Trial) (pattern string, ok bool) {
-	hasCell := func(pattern string) bool {
-		return slices.ContainsFunc(plan, func(t trial.Trial) bool { return t.Matches(pattern) })
-	}
 	for _, whole := range s.Only {
 		wider, _, _ := strings.Cut(whole, cell.KindSign)
 		if hasPosition := strings.Count(wider, "/") == 3; hasPosition {
 			wider = path.Dir(wider)
 		}
-		if !hasCell(whole) && hasCell(wider) {
+		if !hasCell(plan, whole) && hasCell(plan, wider) {
 			return wider, true
 		}
 	}

@@ -25,7 +25,6 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/program/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/program/panics"
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
-	"github.com/fencepostmq/fencepost/internal/text"
 )
 
 // Options configure a sweep.
@@ -188,6 +187,7 @@ func (s *session) sweep(began time.Time, earlier *result.Result, topics *result.
 	if err != nil {
 		return err
 	}
+	b.Partitions.Two = s.partitions.two
 	s.describe(b, r)
 	trials, left, err := o.planCells(b, r)
 	left = append(left, s.partitions.untried(b)...)
@@ -220,16 +220,13 @@ func (s *session) sweep(began time.Time, earlier *result.Result, topics *result.
 
 // conclude sets what the chosen trials cover, and what the sweep has left out.
 func (o *Options) conclude(r *result.Result, b *baseline.Baseline, chosen []trial.Trial, left []trial.Untried, topics *result.TopicUse, earlier *result.Result) {
-	plan := result.Plan{Chosen: chosen}
+	plan := result.Plan{Chosen: chosen, Selected: o.inAllShards(b), IsShard: o.Shard.Count > 0}
 	plan.All, _ = o.allTrials(b)
 	if b.Program.KeepsRunning() {
 		plan.ByDefault = slices.DeleteFunc(slices.Clone(plan.All), func(t trial.Trial) bool { return !Selection{}.includesService(&b.Profile, t) })
 	}
 	left = append(left, r.SetCoverage(b, plan, topics)...)
-	for _, pattern := range o.unmatched(plan.All) {
-		flag := "--only " + text.ShellWord(pattern)
-		r.Untested = append(r.Untested, flag+" matches no cell of the program; "+sweepAgain)
-		left = append(left, trial.Untried{What: flag, Why: "the program has no such cell", IsUntested: true})
-	}
+	r.DoubtUnreached(b, plan)
+	r.AddNotes(o.policy(b.Spec, earlier), blindSpots(b, plan.All)...)
 	r.Conclude(b, plan.All, left, o.policy(b.Spec, earlier))
 }

@@ -37,7 +37,8 @@ type Application struct {
 	Marks     []state.Marks          // of each of those tables
 	Promise   func(sink string) (mayDuplicate, isStrict bool)
 
-	others *expectedRuns
+	plainRuns []*recording.Recording // with all requests; Usual comes first
+	others    *expectedRuns
 
 	wide    *Application // the same with the unnamed outputs, or nil
 	varying []string     // see Unnamed
@@ -130,7 +131,7 @@ func calibrateApplication(learned *Baseline, first, x, y *recording.Recording) (
 	s := learned.Spec
 	b := &Baseline{
 		Spec: s, Program: spec.Application, Survey: *x.Survey, Run: x.Name, Length: time.Duration(x.Seconds * float64(time.Second)), Cost: x.Survey.Usage,
-		Profile: profileOf(s, spec.Application, x), Pace: learned.Pace, Notes: note.WithoutFaults(spec.Application, x, first), First: first, Usual: story.NewRun(x.Acts, &x.Trace),
+		Profile: profileOf(s, spec.Application, x), Pace: learned.Pace, Notes: note.WithoutFaults(spec.Application, x, first), Plain: x, First: first, Usual: story.NewRun(x.Acts, &x.Trace),
 	}
 	b.Profile.Calls, b.effects = first.Survey.Calls, x.Outputs[compare.Effects]
 	b.UsualLog.Add(first.Log, x.Log, y.Log)
@@ -149,7 +150,7 @@ func calibrateApplication(learned *Baseline, first, x, y *recording.Recording) (
 		return nil, DisagreementError{error: varyingSink{withEvidence(applicationDisagreement(d), x, y), d.Sink}}
 	}
 	a := &Application{Requests: s.RequestFile.Requests, Comparer: comparer, Usual: x, Promise: b.PromiseOf, others: &expectedRuns{runs: map[string]*Expected{}}}
-	a.Whole = a.newExpected(x)
+	a.plainRuns, a.Whole = []*recording.Recording{x, y, first}, a.newExpected(x)
 	a.Polled = PolledTables(first.Survey)
 	b.App = a
 	for _, table := range a.Polled {

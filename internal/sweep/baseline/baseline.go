@@ -80,6 +80,7 @@ type Baseline struct {
 	CommitsOneShort bool // it commits the offset of its last record instead of the next one
 	NeverCommits    bool // neither run has a commit
 
+	Plain         *recording.Recording // the run that Survey is from
 	First         *recording.Recording // the run in which the pace of an application was learned
 	Usual         *story.Run           // the acts of the run that Survey is from, or nil
 	UsualFed      []trace.Location
@@ -119,6 +120,7 @@ func calibrate(s *spec.Spec, program spec.ProgramKind, a, b *recording.Recording
 	for _, address := range b.Survey.OtherServers {
 		base.Survey.OtherServers = text.AppendNew(slices.Clip(base.Survey.OtherServers), address)
 	}
+	base.Plain = a
 	base.Usual, base.UsualFed = story.NewRun(a.Acts, &a.Trace), a.Fed
 	base.usualInputs, base.effects = a.Trace.Inputs, a.Outputs[compare.Effects]
 	base.UsualLog.Add(a.Log, b.Log)

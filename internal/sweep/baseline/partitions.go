@@ -26,6 +26,10 @@ type ChosenPartitions struct {
 	// IsLopsided says that each of the input topics among them has all its records in one partition.
 	IsLopsided bool
 
+	// Two is the baseline with two partitions, if the sweep has chosen one only because more can be compared then. Otherwise it is nil.
+	// It serves the cells that need two.
+	Two *Baseline
+
 	// unordered has the fields that are not compared, perhaps because the partitions have raced, by sink.
 	unordered map[string][]string
 }

@@ -11,7 +11,6 @@ import (
 	"github.com/fencepostmq/fencepost/internal/ended"
 	"github.com/fencepostmq/fencepost/internal/server/count"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare/naming"
-	"github.com/fencepostmq/fencepost/internal/sweep/compare/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
@@ -96,31 +95,21 @@ func (b *Baseline) ProfileOfRequest(i int) trial.RequestProfile {
 	}
 	for n, c := range b.Profile.Calls {
 		if c.Dependency != spec.RegistryVariable {
-			c.Points = trial.PointsIn(b.Spec, c.Idle, a.Usual.Requests.Exchanges[i].Calls[n])
+			var runs [][]dependency.Point
+			for _, r := range a.plainRuns {
+				runs = append(runs, trial.PointsIn(b.Spec, c.Idle, r.Requests.Exchanges[i].Calls[n]))
+			}
+			c.Points = dependency.MergeRuns(runs...)
 			c.Streams = dependency.StreamPoints(a.Usual.Requests.Exchanges[i].Calls[n])
 			request.Calls = append(request.Calls, c)
 		}
 	}
-	for n, act := range acts {
-		if act.Kind == trace.Called && IsByConsumer(acts, n) {
-			request.Consuming = text.AppendNew(request.Consuming, act.Text)
-		}
-	}
+	request.Roles = a.RolesAt(i)
 	request.First = request.FirstWrite(acts, a.Usual.Name, func(int) bool { return true })
 	for n, s := range request.Processes {
-		// Find the first write of the process as a consumer. Prefer one that cannot be that of a relay in the same process.
-		isWork := func(i int) bool { return acts[i].Instance == s.Instance && IsByConsumer(acts, i) }
-		request.Processes[n].FirstWork = cmp.Or(
-			request.FirstWrite(acts, a.Usual.Name, func(i int) bool { return isWork(i) && !a.MayBeRelays(acts[i]) }),
-			request.FirstWrite(acts, a.Usual.Name, isWork),
-		)
+		request.Processes[n].FirstWork = a.firstWork(&request, acts, s.Instance)
 	}
 	return request
-}
-
-// MayBeRelays reports whether an act names a table that is polled. A relay may share its process with a consumer.
-func (a *Application) MayBeRelays(act trace.Act) bool {
-	return slices.ContainsFunc(a.Polled, func(table string) bool { return act.Access().Uses(phrase.UserName(table)) })
 }
 
 // processProfilesOf returns the profile of each process in some acts of a run.
@@ -161,27 +150,6 @@ func addAct(s *trial.ProcessProfile, a *trace.Act, r *recording.Recording, produ
 	default:
 		s.Commits++
 	}
-}
-
-// IsByConsumer reports whether acts[i] is the work of a consumer, and not of the HTTP handler. acts are those of one request.
-func IsByConsumer(acts []trace.Act, i int) bool {
-	own := acts[i].Instance
-	hasFetched := slices.ContainsFunc(acts[:i], func(a trace.Act) bool { return a.Kind == trace.Fetched && a.Instance == own })
-	if !hasFetched {
-		return false
-	}
-	if IsAfterResponse(acts, i) {
-		return true
-	}
-	// One process may have both the handler and a consumer. Until the response, the process of the first write counts as the handler.
-	firstWrite := slices.IndexFunc(acts, func(a trace.Act) bool { return a.Writes })
-	isHandler := firstWrite >= 0 && acts[firstWrite].Instance == own
-	return !isHandler
-}
-
-// IsAfterResponse reports whether acts[i] began after the HTTP response. acts are those of one request.
-func IsAfterResponse(acts []trace.Act, i int) bool {
-	return slices.ContainsFunc(acts, func(a trace.Act) bool { return a.Kind == trace.Responded && a.Seconds < acts[i].Seconds })
 }
 
 // profileOf collects, from a run without faults, the facts that decide which cells a program gets.

@@ -158,11 +158,14 @@ func (l *callLog) shareLocked(c *Call) {
 	}
 }
 
+// InputMark ends the shapes of markLocked.
+const InputMark = " for the input"
+
 // markLocked gives a call for the input a shape of its own, because the service may make the same call on a timer. The rest of its transaction follows it.
 func (l *callLog) markLocked(c *Call) {
 	isMarked := c.OfInput || c.Txn != "" && c.Txn != database.Begins && l.txnsOfInput[c.Conn]
 	if isMarked && c.Shape != "" {
-		c.Shape += " for the input"
+		c.Shape += InputMark
 	}
 	if !isMarked || !c.Txn.IsOpen() {
 		delete(l.txnsOfInput, c.Conn)

@@ -51,6 +51,7 @@ func TestHTTPFaults(t *testing.T) {
 			t.Errorf("the response is %q", got)
 		}
 		point := Point{Shape: "POST customers charges", Nth: 1, Text: "POST /customers/ana/charges/17", Writes: true}
+		point.Txn = &Transaction{Writes: []Write{{Shape: point.Shape}}}
 		if diff := cmp.Diff([]Point{point}, Points(nil, p.CallsSince(0))); diff != "" {
 			t.Error(diff)
 		}

@@ -172,7 +172,7 @@ func testMySQLShapes(t *testing.T, server *Server) {
 		return Point{Shape: updateShape, Nth: nth, Text: mysqlRaise, SQL: raiseSQL, Writes: true, InTxn: true}
 	}
 	commit := func(text string, sql *access.Summary) Point {
-		return Point{Shape: "commit after " + updateShape, Nth: 1, Text: text, SQL: sql, Writes: true}
+		return Point{Shape: "commit after " + updateShape, Nth: 1, Text: text, SQL: sql, Writes: true, Txn: bookTxn}
 	}
 	for _, c := range []struct {
 		first, last string

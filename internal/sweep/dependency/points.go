@@ -34,6 +34,10 @@ type Point struct {
 
 	Of    lists.Position `json:",omitempty"` // the input record of which the call has a word; none for any
 	EndOf string         `json:",omitempty"` // the point is the commit after a call with this shape, and Of is about that call
+
+	Txn          *Transaction `json:"-"` // that the call stores; nil unless it is a commit or a write outside a transaction
+	HasTwin      bool         `json:"-"` // another transaction ends with the same call, so Nth counts only those with the writes of Txn
+	IsOccasional bool         `json:"-"` // some run without faults lacks the call
 }
 
 // Access returns the tables and columns that the point's call uses.
@@ -65,10 +69,12 @@ func Points(idle, busy []Call) (points []Point) {
 		skipped[c.Shape] = true
 	}
 	seen := map[string]int{}
+	open := openTransactions{}
 	for _, c := range busy {
 		seen[c.Shape]++
+		txn := open.add(&c)
 		if !skipped[c.Shape] && !c.Chatter && seen[c.Shape] <= MaxPointsOfShape && len(points) < MaxPoints {
-			points = append(points, Point{Shape: c.Shape, Nth: seen[c.Shape], Text: c.Text, Uncut: c.Uncut, SQL: c.SQL, Writes: c.Writes, InTxn: c.Txn.IsOpen()})
+			points = append(points, Point{Shape: c.Shape, Nth: seen[c.Shape], Text: c.Text, Uncut: c.Uncut, SQL: c.SQL, Writes: c.Writes, InTxn: c.Txn.IsOpen(), Txn: txn})
 		}
 	}
 	return points

@@ -102,8 +102,10 @@ var bookPoints = []Point{
 	{Shape: "begin", Nth: 1, Text: "begin", SQL: onlyVerb("begin"), InTxn: true},
 	{Shape: updateShape, Nth: 1, Text: raise, SQL: raiseSQL, Writes: true, InTxn: true},
 	{Shape: updateShape, Nth: 2, Text: raise, SQL: raiseSQL, Writes: true, InTxn: true},
-	{Shape: "commit after " + updateShape, Nth: 1, Text: "commit", SQL: onlyVerb("commit"), Writes: true},
+	{Shape: "commit after " + updateShape, Nth: 1, Text: "commit", SQL: onlyVerb("commit"), Writes: true, Txn: bookTxn},
 }
+
+var bookTxn = &Transaction{Writes: []Write{{updateShape, raiseSQL}}}
 
 var raiseSQL = &access.Summary{Statements: []access.Statement{{Verb: "update", Sets: map[string][]string{"accounts": {"balance"}}, Tests: []string{"customer"}}}}
 

@@ -51,6 +51,7 @@ func TestRedis(t *testing.T) {
 	_, err := redis(p.Vars(1), "PING", "EXISTS seen:o-01", "INCR count:ana")
 	check(t, err)
 	want := []Point{{Shape: "exists seen", Nth: 1, Text: "EXISTS seen"}, {Shape: "incr count", Nth: 1, Text: "INCR count", Writes: true}}
+	want[1].Txn = &Transaction{Writes: []Write{{Shape: "incr count"}}}
 	if diff := cmp.Diff(want, Points(nil, p.CallsSince(0))); diff != "" {
 		t.Error(diff)
 	}

@@ -48,6 +48,8 @@ type Trap struct {
 	conn   int   // 1 + the connection whose commit it waits for; the same
 	only   []int // see SpareOthers; the same
 
+	open openTransactions // for a point that HasTwin; the same
+
 	triggered, decided chan struct{}
 	decide             sync.Once
 	released           bool // is set before decided is closed
@@ -64,6 +66,7 @@ func (l *callLog) ArmLasting(point Point, phase Phase, action Action) *Trap {
 }
 
 func (l *callLog) add(t *Trap) *Trap {
+	t.open = openTransactions{}
 	t.log, t.triggered, t.decided = l, make(chan struct{}), make(chan struct{})
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -88,6 +91,11 @@ func (l *callLog) matchLocked(c *Call) (match *Trap) {
 
 // counts reports whether a call counts for the trap's point.
 func (t *Trap) counts(c *Call) bool {
+	if t.point.HasTwin {
+		if txn := t.open.add(c); txn == nil || txn.Key() != t.point.Txn.Key() {
+			return false
+		}
+	}
 	if t.spares(c) {
 		return false
 	}

@@ -75,9 +75,7 @@ func deadlockAtRequest(profile *trial.Profile) ([]trial.Trial, []trial.Untried) 
 	var all []trial.Trial
 	for _, part := range profile.AtEachRequest() {
 		for _, write := range part.AtCalls(cell.Before, "", "", isVictim) {
-			t := part.Request.Trial(part.Request.Route, hit, write.Point)
-			t.IsAfterFetch = slices.Contains(part.Request.Consuming, write.Point.Call.Text)
-			all = append(all, t)
+			all = append(all, part.HitCall(part.Request.Route, hit, write.Point))
 		}
 	}
 	if all == nil {

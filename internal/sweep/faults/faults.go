@@ -110,8 +110,10 @@ type Fault struct {
 
 	Aim          shortfall.Aim // the zero value if the outputs must be the same as without faults
 	TwoInstances bool
-	Slow         bool // its cells start first
-	HasOwnPace   bool // its script may change the outputs by how it feeds the input, and so obeys Trial.WithoutFault
+	// NeedsPartitions says that it shows nothing with one partition, or much less. See baseline.ChosenPartitions.Two.
+	NeedsPartitions bool
+	Slow            bool // its cells start first
+	HasOwnPace      bool // its script may change the outputs by how it feeds the input, and so obeys Trial.WithoutFault
 
 	// Unproven says why a correct program may have any damage in its cells, or is "". Such damage leaves a sweep undecided.
 	Unproven string
@@ -249,6 +251,13 @@ func (f *Fault) IsLenient(c cell.Cell) bool {
 	}
 	return f.Lenient != nil && f.Lenient(c)
 }
+
+// DependsOnTiming reports whether the fault of a cell meets a service wherever that happens to be after a Fetch.
+// Other cells wait for a particular call or request.
+func DependsOnTiming(c cell.Cell) bool { return c.API == "fetch" && !isInApplication(c) }
+
+// IsWrittenByUser reports whether the user has supplied the fault of a cell, as a command or a response.
+func IsWrittenByUser(c cell.Cell) bool { return c.Fault == faultDisturb || c.Fault == faultResponse }
 
 // isOfFurtherKind reports whether a cell was added for one kind of record or request, as DATABASE_URL/before/cut/2@events-9 is.
 func isOfFurtherKind(c cell.Cell) bool { return c.Kind != "" }

@@ -21,7 +21,7 @@ const staleCache = "a cache that is stale after a rebalance"
 var handoverFault = &Fault{
 	Name: faultHandover, Class: cell.ClassStop, Moment: "partitions moved to a second instance and back, and the group rebalanced", Tried: "partitions that leave and come back",
 	Applies: mayRunTwice,
-	Cells:   handoverCells, Script: playHandover, Cause: causeOfRebalance, TwoInstances: true, Slow: true, Lenient: always, Wrong: damage,
+	Cells:   handoverCells, Script: playHandover, Cause: causeOfRebalance, TwoInstances: true, NeedsPartitions: true, Slow: true, Lenient: always, Wrong: damage,
 }
 
 // EnoughRecords is the size of an input that fills the small buffers of a client library.
@@ -43,7 +43,7 @@ func whyNoHandover(profile *trial.Profile, what string) []trial.Untried {
 // whyOnePartition says what a second partition would show, or returns nil if the input has several.
 func whyOnePartition(profile *trial.Profile, what string) []trial.Untried {
 	if profile.Partitions < 2 {
-		return trial.NotTried(what, "the input has one partition", "")
+		return trial.NotTried(what, hasOnePartition, "")
 	}
 	return nil
 }

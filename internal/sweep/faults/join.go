@@ -17,7 +17,7 @@ const (
 // joinFault takes partitions from the program while it has their records in memory, as a deployment or an autoscaler does.
 var joinFault = &Fault{
 	Name: faultJoin, Class: cell.ClassStop, Moment: "a second instance joined while records were in memory", Tried: joinTried,
-	Applies: mayRunTwice, Script: playJoin, Cause: causeOfOrderlyRebalance, TwoInstances: true, Slow: true, Lenient: always, Wrong: damage,
+	Applies: mayRunTwice, Script: playJoin, Cause: causeOfOrderlyRebalance, TwoInstances: true, NeedsPartitions: true, Slow: true, Lenient: always, Wrong: damage,
 	Cells: func(profile *trial.Profile) ([]trial.Trial, []trial.Untried) {
 		if why := whyNoHandover(profile, joinTried); why != nil {
 			return nil, why

@@ -145,7 +145,7 @@ func repeatedKindGetsCell(steps []trial.Step, i int, t trial.Trial) bool {
 	if s.IsProduce() {
 		return t.Fault == cell.Fatal
 	}
-	failsCall := slices.Contains([]string{string(dependency.Cut), string(dependency.Unavailable), faultResponse}, t.Fault)
+	failsCall := slices.Contains([]string{string(dependency.Cut), string(dependency.Unavailable), faultResponse, cell.Outage}, t.Fault)
 	if !failsCall {
 		return false
 	}

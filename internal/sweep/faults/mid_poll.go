@@ -18,7 +18,7 @@ const midPollTried = "a write that fails in a full poll"
 // partition comes first.
 var midPollFault = &Fault{
 	Name: faultMidPoll, Class: cell.ClassFailure, Moment: "an error came {}, in the middle of a poll", Tried: midPollTried,
-	Applies: readsInBatches, Cells: midPollCells, Script: playMidPoll, Slow: true, Lenient: always, Wrong: damage, MayGiveUp: true, Parts: plainFailures,
+	Applies: readsInBatches, Cells: midPollCells, Script: playMidPoll, Slow: true, NeedsPartitions: true, Lenient: always, Wrong: damage, MayGiveUp: true, Parts: plainFailures,
 }
 
 // midPollCells returns one cell: at a call that writes, or else at a Produce.

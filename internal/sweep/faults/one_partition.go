@@ -10,7 +10,7 @@ import (
 // onePartitionFault rejects one batch of a Produce and stores the others, as a broker does that has lost one of its partitions.
 var onePartitionFault = &Fault{
 	Name: cell.OnePartition, Class: cell.ClassFailure, Needs: trial.NeedsWrite, Moment: "one partition of a Produce failed, and the others were stored",
-	Tried: failedWrites, Untried: "a Produce that fails in one partition", Script: playRule, Lenient: always, Wrong: damage, Cause: causeOfOnePartition,
+	Tried: failedWrites, Untried: "a Produce that fails in one partition", Script: playRule, NeedsPartitions: true, Lenient: always, Wrong: damage, Cause: causeOfOnePartition,
 	Applies: func(profile *trial.Profile) bool { return profile.OnePartitionTrials() != nil },
 	Cells: func(profile *trial.Profile) ([]trial.Trial, []trial.Untried) {
 		return profile.OnePartitionTrials(), nil

@@ -30,9 +30,9 @@ var outageSigtermFault = &Fault{
 	},
 }
 
-// outageSigtermCells returns a cell at the write of each outage.
+// outageSigtermCells returns one cell for each dependency, because a shutdown is the same for all handlers.
 func outageSigtermCells(profile *trial.Profile) ([]trial.Trial, []trial.Untried) {
-	all, _ := outageCells(profile)
+	all := firstOfEachDependency(profile, outageCandidates(profile))
 	for i, t := range all {
 		all[i].Cell = t.WithFault(t.API, t.Phase, cell.SigtermInOutage)
 	}

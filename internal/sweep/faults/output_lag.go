@@ -22,7 +22,7 @@ var outputLagFault = &Fault{
 	Name: cell.Lag, Class: cell.ClassStop, Moment: "one output partition had no leader while work went on", Tried: outputLagTried,
 	Owns:    func(c cell.Cell) bool { return c.API == "produce" && !isInApplication(c) },
 	Applies: producesAndCommits, Cells: outputLagCells, Script: playOutputLag, Cause: causeOfOutputLag,
-	Slow: true, Lenient: always, Wrong: losses, MayGiveUp: true,
+	Slow: true, NeedsPartitions: true, Lenient: always, Wrong: losses, MayGiveUp: true,
 }
 
 // producesAndCommits reports whether a service commits offsets apart from its outputs. A transaction commits both together.

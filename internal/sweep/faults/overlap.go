@@ -1,11 +1,11 @@
 package faults
 
 import (
-	"fmt"
 	"slices"
 
 	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/lists"
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 )
 
@@ -26,11 +26,11 @@ func overlapFault(name, tried, moment, whyNot string) *Fault {
 		if !hasAny && slices.ContainsFunc(profile.Calls, func(c trial.Calls) bool { return c.Kind.IsDatabase() }) {
 			return nil, trial.UsuallyNotTried(tried, whyNot, "")
 		}
-		own := lists.Filter(profile.Request.Overlaps, isOwn)
-		for n, o := range own {
+		seen := map[string]int{}
+		for _, o := range lists.Filter(profile.Request.Overlaps, isOwn) {
 			position := profile.Request.Route
-			if name == trial.LostUpdate { // a route may have several, such as POST-orders.1 and POST-orders.2
-				position += fmt.Sprint(".", n+1)
+			if name == trial.LostUpdate { // a route may have several, such as POST-orders.update-stock and POST-orders.update-accounts
+				position += "." + trial.Numbered(trial.WriteName(dependency.Write{Shape: o.Point.Call.Shape, SQL: o.Point.Call.SQL}), seen)
 			}
 			t := profile.Request.Trial(position, trial.NewHit(cell.Before, name, trial.Hold, ""), o.Point).Named("request", cell.Before)
 			t.Request, t.RequestIndex, t.Pair = o.Label, o.First, o.Pair

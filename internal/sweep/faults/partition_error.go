@@ -23,7 +23,7 @@ const readError = unknownError
 // partitionErrorFault returns an error for one partition of a Fetch, and records for the others.
 var partitionErrorFault = &Fault{
 	Name: faultPartitionError, Class: cell.ClassFailure, Moment: "one partition of a Fetch failed, and another had records", Tried: partitionErrorTried,
-	Applies: readsInBatches, Cells: partitionErrorCells, Script: playPartitionError, Slow: true, Lenient: always, Wrong: damage, Cause: (*cause.Evidence).DroppedWithFetch,
+	Applies: readsInBatches, Cells: partitionErrorCells, Script: playPartitionError, Slow: true, NeedsPartitions: true, Lenient: always, Wrong: damage, Cause: (*cause.Evidence).DroppedWithFetch,
 }
 
 func partitionErrorCells(profile *trial.Profile) ([]trial.Trial, []trial.Untried) {

@@ -76,10 +76,25 @@ func findsMost(t trial.Trial, plan []trial.Trial) bool {
 	if slices.ContainsFunc(quickWithFlag, t.Matches) || isAtStream(t.Cell) {
 		return true
 	}
+	if t.Fault == cell.Outage && isNamedAfterDependency(t) {
+		return isQuickOutage(t, plan)
+	}
 	if isInApplication(t.Cell) {
 		return findsMostInApplication(t, plan)
 	}
 	return findsMostInService(t, plan)
+}
+
+// isQuickOutage chooses one outage for each dependency of a process. In an application that is the consumer's, because a handler
+// can pass an error on to its caller.
+func isQuickOutage(t trial.Trial, plan []trial.Trial) bool {
+	first := slices.IndexFunc(plan, func(other trial.Trial) bool {
+		if other.Fault != cell.Outage || other.API != t.API || other.Process != t.Process {
+			return false
+		}
+		return !isInApplication(t.Cell) || other.IsAfterFetch
+	})
+	return first >= 0 && plan[first].Name() == t.Name()
 }
 
 func findsMostInService(t trial.Trial, plan []trial.Trial) bool {
@@ -122,7 +137,7 @@ func isNamedAfterDependency(t trial.Trial) bool { return t.API == t.Point.Depend
 func isQuickAtCall(t trial.Trial) bool {
 	at := t.Point.Call
 	switch t.Fault {
-	case cell.Outage, faultOvertaken, faultRetryTopic, faultLateRetry:
+	case faultOvertaken, faultRetryTopic, faultLateRetry:
 		return true
 	case string(dependency.Cut):
 		return !at.InTxn && (t.Phase == cell.Before || at.Writes)
@@ -137,9 +152,7 @@ func isQuickAtRequest(t trial.Trial) bool {
 	case cell.Kill: // a consumer is also killed before its write, because a timer may have committed by then
 		return t.Phase == cell.After || isConsumer
 	case string(dependency.Cut): // the error for an HTTP handler or a relay
-		return t.Phase == cell.Before && !isConsumer
-	case cell.Outage: // the error for a consumer
-		return isConsumer
+		return t.Phase == cell.Before && (!isConsumer || t.MayBeHandler || t.MayBeRelay)
 	}
 	return false
 }

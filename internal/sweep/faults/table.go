@@ -133,9 +133,10 @@ func PossibleRequestTrials(dependencies []string) []trial.Trial {
 	}
 	r.Overlaps = []trial.Overlap{{Fault: trial.SlowCommit, Label: r.Label}, {Fault: trial.LostUpdate, Label: r.Label}}
 	reader := trial.ProcessProfile{Instance: 1, Inputs: []string{"*"}, Commits: 1, Group: trial.DynamicGroup, FirstWork: r.First, IsNew: true}
+	anyWrite := dependency.Point{Writes: true, Txn: &dependency.Transaction{Writes: []dependency.Write{{}}}}
 	r.Processes, r.Openers = append(r.Processes, reader), map[int]*trial.RequestProfile{1: &r}
 	for _, name := range dependencies {
-		r.Calls = append(r.Calls, trial.Calls{Dependency: name, Kind: dependency.HTTP, Points: []dependency.Point{{Writes: true}}, Streams: anyStream})
+		r.Calls = append(r.Calls, trial.Calls{Dependency: name, Kind: dependency.HTTP, Points: []dependency.Point{anyWrite}, Streams: anyStream})
 	}
 	all, _ := Plan(&trial.Profile{Workload: ended.Workload{Produces: 1, Brokers: 2}, Requests: []trial.RequestProfile{r}, Lags: anyLags, Responses: dependencies})
 	for _, name := range dependencies {

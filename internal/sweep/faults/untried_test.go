@@ -14,10 +14,11 @@ import (
 func shop() *trial.Profile {
 	api := trial.ProcessProfile{Name: "api", Instance: 1, Outputs: []string{"orders"}, Produces: 1}
 	worker := trial.ProcessProfile{Name: "worker", Instance: 3, Inputs: []string{"orders"}, Commits: 1, Group: trial.DynamicGroup, IsNew: true}
-	write := dependency.Point{Text: "INSERT INTO ledger", Writes: true, Instance: 3}
+	write := dependency.Point{Text: "INSERT INTO ledger", Shape: "INSERT INTO ledger", Writes: true, Instance: 3}
+	write.Txn = &dependency.Transaction{Writes: []dependency.Write{{Shape: write.Shape}}}
 	r := trial.RequestProfile{Label: "POST /", Route: "POST", Processes: []trial.ProcessProfile{api, worker}, Calls: []trial.Calls{{Dependency: "DB", Points: []dependency.Point{write}}}}
 	second := r
-	second.Index, second.Route, second.Consuming = 1, "PUT", []string{write.Text}
+	second.Index, second.Route, second.Roles = 1, "PUT", map[trial.Caller]trial.Roles{{Instance: 3, Shape: write.Shape}: {IsAfterFetch: true}}
 	r.Openers = map[int]*trial.RequestProfile{3: &r}
 	return &trial.Profile{Requests: []trial.RequestProfile{r, second}}
 }
@@ -52,7 +53,7 @@ func TestUntriedOfWorker(t *testing.T) {
 			got = append(got, trial.Name())
 		}
 	}
-	if want := []string{"worker:start/before/backlog/first", "worker:DB/before/outage/PUT.1"}; !slices.Equal(got, want) {
+	if want := []string{"worker:start/before/backlog/first", "worker:DB/before/outage/POST.insert-into-ledger", "worker:DB/before/outage/PUT.insert-into-ledger"}; !slices.Equal(got, want) {
 		t.Errorf("got the cells %q, want %q", got, want)
 	}
 }

@@ -20,7 +20,7 @@ import (
 // judgeError judges a run in which the sweep itself has failed.
 func judgeError(decision *Decision, r *recording.Recording, isLenient bool) {
 	switch {
-	case !isLenient:
+	case !isLenient, r.IsMachineError:
 		decision.Problems = []Problem{{Outcome: cell.CouldNotRun, IsWrong: true, Text: r.Error}}
 	case r.Reached:
 		decision.Problems = []Problem{{

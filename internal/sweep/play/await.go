@@ -167,8 +167,13 @@ func (p *Player) AwaitGoal(g pace.Goal) *stage.Snapshot {
 }
 
 // AwaitTrap waits until the program has come to the trap, or to a goal.
+// If an earlier run has given up too soon, it also outlasts the poll of a slow relay.
 func (p *Player) AwaitTrap(g pace.Goal) {
-	p.Await(func(v *stage.Snapshot) bool { return p.Triggered() || p.Has(g, v) })
+	var silence time.Duration
+	if g == pace.PastTrap && p.Trial.AwaitsTrap {
+		silence = p.Spec.Timers.Stalled + p.Spec.Wait
+	}
+	p.Await(func(v *stage.Snapshot) bool { return p.Triggered() || p.Has(g, v) && v.Idle >= silence })
 }
 
 // follow polls the effects from time to time, and measures a run without faults.

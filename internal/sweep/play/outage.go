@@ -68,11 +68,15 @@ func (p *Player) TerminateInOutage() {
 // AwaitOutage lets the outage last until a consumer has committed all records, or until a handler has responded and stays quiet.
 func (q *RequestPlayer) AwaitOutage() {
 	q.outlast(func(v *stage.Snapshot) bool {
-		if q.Trial.IsAfterFetch {
-			return q.Base.Pace.Commits && !isBehind(&v.State)
-		}
 		inFlight := q.current.begun
-		return (inFlight == nil || inFlight.isDone()) && v.Idle >= q.Spec.Timers.Flush
+		hasResponded := inFlight == nil || inFlight.isDone()
+		if !q.Trial.IsAfterFetch {
+			return hasResponded && v.Idle >= q.Spec.Timers.Flush
+		}
+		if q.Trial.MayBeHandler && !hasResponded {
+			return false
+		}
+		return q.Base.Pace.Commits && !isBehind(&v.State)
 	})
 }
 

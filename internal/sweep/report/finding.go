@@ -26,6 +26,12 @@ func heading(r *result.Result, i int) string {
 	} else if f.IsOpen {
 		label = "Undecided"
 	}
+	if f.Outcome == cell.CouldNotRun && r.Cell(f).HasRunError() {
+		return label + ": the cell " + text.Printable(f.Cells[0]) + " could not run"
+	}
+	if f.IsOpen && f.Outcome == cell.NotReached {
+		return label + ": a planned fault did not happen"
+	}
 	return label + ": " + harm(r, r.Widest(f)) + " " + when(r, f)
 }
 

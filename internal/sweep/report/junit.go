@@ -128,7 +128,7 @@ func casesOfSweep(r *result.Result) (cases []junitCase) {
 func asUndecided(r *result.Result, m *junitMessage) *junitMessage {
 	m.Message = "UNDECIDED: " + m.Message
 	if q := r.Question; q != nil {
-		m.Text += text.PrintableLines("\n" + forbidLabel + ": " + q.Forbid + "\n" + allowLabel + ": " + q.Allow)
+		m.Text += text.PrintableLines(after("\n"+forbidLabel+": ", q.Forbid) + "\n" + allowLabel + ": " + q.Allow)
 	}
 	return m
 }

@@ -13,10 +13,17 @@ import (
 // This file says why a sweep is undecided, and what decides it.
 
 func whyUndecided(r *result.Result, name string) string {
-	open := lists.Count(r.Cells, func(c result.CellResult) bool { return c.IsOpen })
+	open := lists.Count(r.Cells, func(c result.CellResult) bool { return c.IsOpen && c.Outcome != cell.NotReached })
+	unreached := lists.Count(r.Cells, func(c result.CellResult) bool { return c.IsOpen }) - open
 	switch {
 	case open > 0:
 		return "something went wrong under " + text.Plural(open, "fault") + ", but no run proves that " + name + " has a bug"
+	case unreached > 0 && unreached == len(r.Cells):
+		return "no fault happened, so " + name + " was not tested"
+	case unreached > 0:
+		return text.Plural(unreached, "basic fault") + " never happened, so " + name + " was only partly tested"
+	case slices.ContainsFunc(r.Notes, func(n note.Note) bool { return n.IsOpen && n.Name == note.Uncompared }):
+		return "the sweep can't check some numbers that " + name + " writes"
 	case slices.ContainsFunc(r.Notes, func(n note.Note) bool { return n.IsOpen && n.Dependency != "" }):
 		return "no fault was tried at a dependency that " + name + " writes"
 	}
@@ -44,7 +51,9 @@ func question(r *result.Result) (all rows) {
 	}
 	var items []string
 	for i := range r.Findings {
-		if f := &r.Findings[i]; f.IsOpen && !f.IsBug() {
+		if f := &r.Findings[i]; f.IsOpen && f.Outcome == cell.NotReached {
+			items = append(items, f.Text+"; "+f.Advice)
+		} else if f.IsOpen && !f.IsBug() {
 			items = append(items, harm(r, &f.Problem)+inSink(f.Sink)+" "+whenAll(r, f)+after("; ", f.Advice)+whenNoBug(f))
 		}
 	}

@@ -18,7 +18,7 @@ const maxFailedSinks = 10
 
 // failureRecords is for a loss that a failure record has left undecided. This time the first write to each new sink fails, too.
 var failureRecords = &reason{
-	name: "with failing failure records", may: convict, isAboutRun: true,
+	name: "with failing failure records", may: convict | doubt | settle, isAboutRun: true,
 	applies: func(_ *Scheduler, a attempt) bool { return !a.result.Breaks && a.has(mayBeOnlyLogged) },
 	change: func(_ *Scheduler, first attempt, next *setup) bool {
 		for _, sink := range failingSinks(first) {

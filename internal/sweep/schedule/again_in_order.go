@@ -11,9 +11,9 @@ import (
 // inOrder finds out whether a record is missing only because it came before one that it needs from another topic.
 // Its run gets each input file whole before the next.
 var inOrder = &reason{
-	name: "with the files in order", may: acquit, isSecondRun: true,
+	name: "with the files in order", may: soften | acquit, isSecondRun: true,
 	applies: func(s *Scheduler, a attempt) bool {
-		return a.needsSecondRun() && s.inOrder != nil && a.has(result.DependsOnOrder)
+		return a.result.Breaks && a.needsSecondRun() && s.inOrder != nil && a.has(result.DependsOnOrder)
 	},
 	change: (*Scheduler).orderFiles,
 	merge: func(_ *Scheduler, first, again attempt) attempt {

@@ -11,7 +11,7 @@ import (
 // laterFile is for a run whose next input file may have come too soon. For example, a program commits an order that it has moved to a
 // retry topic, and then gets its payment. So that file now waits for as long as the first run has gone on writing.
 var laterFile = &reason{
-	name: "with a later file", may: acquit | convict, isSecondRun: true,
+	name: "with a later file", may: replace, isSecondRun: true,
 	applies: func(_ *Scheduler, a attempt) bool {
 		return a.needsSecondRun() && a.recording.NextFileAt > 0 && a.has(result.DependsOnOrder)
 	},

@@ -9,7 +9,7 @@ import (
 // onePartition is for a program that passes records to itself, through a topic for which the sweep has chosen two partitions.
 // After a fault they may overtake each other there, which they cannot if that topic has one in production.
 var onePartition = &reason{
-	name: "with one partition between its steps", may: acquit,
+	name: "with one partition between its steps", may: soften | acquit,
 	applies: func(_ *Scheduler, a attempt) bool {
 		return len(a.baseline.Partitions.Inner) > 0 && a.trial.Fault != cell.Lag && a.has(result.MayBeOvertaken)
 	},

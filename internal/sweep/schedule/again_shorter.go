@@ -14,7 +14,7 @@ import (
 // shorterInput is for a cell that passes although its state was wrong on the way. A later record or request may have overwritten the damage,
 // and in production the lost one may be the last.
 var shorterInput = &reason{
-	name: "with a shorter input", may: convict, isAboutRun: true,
+	name: "with a shorter input", may: convict | doubt, isAboutRun: true,
 	applies: func(_ *Scheduler, a attempt) bool {
 		if a.trial.InputEnd > 0 || a.recording.ShorterEnd == 0 {
 			return false

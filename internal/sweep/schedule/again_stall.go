@@ -10,7 +10,7 @@ import (
 // stall decides whether a program has stalled, or only needs longer. The first run of a cell restarts a silent program soon, so that
 // only a cell that seems to stall pays for the long wait.
 var stall = &reason{
-	name: "with patience", may: acquit | convict,
+	name: "with patience", may: convict | soften | acquit | settle,
 	applies: func(s *Scheduler, a attempt) bool { return s.mustAwaitStall(a) },
 	change: func(_ *Scheduler, _ attempt, next *setup) bool {
 		next.trial.Purpose, next.trial.AwaitsStall = trial.Confirm, true
@@ -33,7 +33,7 @@ func isOpenStall(p result.Problem) bool { return p.Outcome == cell.Stalled && (p
 
 // takeIfPatient keeps the first run if the patient one says nothing about the stall.
 func (s *Scheduler) takeIfPatient(first, patient attempt) attempt {
-	if patient.result.Outcome == cell.NotReached || patient.result.Outcome == cell.CouldNotRun {
+	if patient.result.Outcome == cell.NotReached {
 		return first
 	}
 	if patient.recording.Ending == recording.TimedOut { // the wait has used up --timeout

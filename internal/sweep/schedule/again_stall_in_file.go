@@ -3,7 +3,7 @@ package schedule
 // stallInFile is for a run of laterFile whose program has not finished an input file in time. The next file then waits as long as the restart.
 // For example, an order is retried after a minute, and its payment must not come before that.
 var stallInFile = &reason{
-	name: "with patience before the next file", may: acquit,
+	name: "with patience before the next file", may: soften | acquit | settle,
 	applies: func(s *Scheduler, a attempt) bool {
 		if delay := a.trial.FileDelay; delay == 0 || delay >= a.baseline.Spec.Timers.LongestStall() {
 			return false

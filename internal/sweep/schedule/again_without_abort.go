@@ -7,7 +7,7 @@ import (
 
 // withoutAbort is for a run in which the sweep has aborted a transaction. That may have done the damage, see trial.Purpose.AbortsOrphans.
 var withoutAbort = &reason{
-	name: "without the abort", may: acquit | convict, isSecondRun: true,
+	name: "without the abort", may: replace, isSecondRun: true,
 	applies: func(_ *Scheduler, a attempt) bool {
 		return a.recording.Aborted && a.has(func(p result.Problem) bool {
 			return p.IsBug() || p.Outcome == cell.Stalled || p.Outcome == cell.Hung || p.Outcome == cell.ProgramFailed

@@ -6,7 +6,7 @@ import (
 
 // withoutKill is for an application that was killed after a failure. Only a run without that kill shows whether its work needs a restart.
 var withoutKill = &reason{
-	name: "without the kill", may: convict, isAboutRun: true,
+	name: "without the kill", may: convict | doubt, isAboutRun: true,
 	applies: func(_ *Scheduler, a attempt) bool {
 		return a.baseline.Program == spec.Application && a.recording.Killed && len(a.result.Problems) == 0
 	},
@@ -14,5 +14,5 @@ var withoutKill = &reason{
 		next.trial.MayKill = false
 		return true
 	},
-	merge: takeUnlessBroken,
+	merge: takeAlways,
 }

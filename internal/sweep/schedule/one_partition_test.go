@@ -5,18 +5,20 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
 )
 
 // TestOnePartition has a program that passes records to itself through the topic middle, and a cell that loses one.
 func TestOnePartition(t *testing.T) {
 	for withOne, breaks := range map[string]bool{"a pass": false, "a loss": true, "no fault": true} {
-		first := sampleRuns()["a loss"]
+		first := sampleRuns(result.Policy{})["a loss"]
 		first.baseline.Partitions.Inner = []string{"middle"}
 		got := New(t.Context(), Config{Times: 1}).playAgain(t.Context(), first, reasons, func(_ context.Context, next setup) attempt {
 			if !slices.Equal(next.trial.OnePartition, []string{"middle"}) {
 				t.Errorf("a further run gives one partition to %q", next.trial.OnePartition)
 			}
-			again := sampleRuns()[withOne]
+			again := sampleRuns(result.Policy{})[withOne]
 			again.setup = next
 			return again
 		}).result

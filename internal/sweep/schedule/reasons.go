@@ -2,6 +2,7 @@ package schedule
 
 import (
 	"context"
+	"fmt"
 	"slices"
 
 	"github.com/fencepostmq/fencepost/internal/cell"
@@ -16,6 +17,7 @@ import (
 
 // reasons are tried in this order. Each is in a file again_*.go.
 var reasons = []*reason{
+	alone,
 	withoutKill,
 	withLeases,
 	failureRecords,
@@ -49,14 +51,37 @@ type reason struct {
 	merge func(_ *Scheduler, first, again attempt) attempt
 }
 
-// A power is what a further run may do to a cell.
+// A power is how a further run may change the result of a cell.
 type power uint8
 
 const (
-	confirm power = 0               // the cell breaks if, and only if, it did before
-	acquit  power = 1 << (iota - 1) // a cell that broke may no longer break
-	convict                         // a cell that did not break may break
+	confirm power = 0               // the result stays the same
+	convict power = 1 << (iota - 1) // to FAILED
+	soften                          // from FAILED to UNDECIDED
+	acquit                          // from FAILED to PASSED
+	settle                          // from UNDECIDED to PASSED
+	doubt                           // from PASSED to UNDECIDED
+
+	// replace is for a run that takes the place of one which the sweep may have spoilt.
+	replace = convict | soften | acquit | settle | doubt
 )
+
+// powerOf returns the power that it takes to replace a result by another.
+func powerOf(before, after *result.CellResult) power {
+	switch from, to := before.State(), after.State(); {
+	case from == to:
+		return confirm
+	case to == result.Failed:
+		return convict
+	case from == result.Failed && to == result.Undecided:
+		return soften
+	case from == result.Failed:
+		return acquit
+	case from == result.Undecided:
+		return settle
+	}
+	return doubt
+}
 
 // A setup is all that is needed to play a cell once.
 type setup struct {
@@ -86,6 +111,9 @@ func (s *Scheduler) playAgain(ctx context.Context, a attempt, all []*reason, pla
 			again := s.playAgain(ctx, playOnce(ctx, next), aboutRuns(all[:i]), playOnce)
 			a = r.merged(s, a, again)
 		}
+		if a.result.HasRunError() {
+			break // the cell could not run, even alone
+		}
 	}
 	return a
 }
@@ -109,21 +137,32 @@ func (r *reason) proposed(s *Scheduler, first, again attempt) (attempt, power) {
 	}
 	own.result.Problems = slices.Clone(first.result.Problems)
 	a := merge(s, own, again)
-	switch {
-	case a.result.Breaks == first.result.Breaks:
-		return a, confirm
-	case a.result.Breaks:
-		return a, convict
-	}
-	return a, acquit
+	return a, powerOf(&first.result, &a.result)
 }
 
-// merged holds merge to the reason's power.
-func (r *reason) merged(s *Scheduler, first, again attempt) attempt {
+// needsRun reports whether a cell has no result if the further run can't be played. A bug that no such run could excuse stays proved.
+func (r *reason) needsRun(first attempt) bool {
+	return !first.result.Breaks || r.may&(soften|acquit) != 0
+}
+
+// outcome returns the cell after both runs. It panics if merge exceeds the reason's power, because that is a bug in Fencepost.
+func (r *reason) outcome(s *Scheduler, first, again attempt) attempt {
+	if again.result.HasRunError() && r.needsRun(first) {
+		return again
+	}
+	if again.result.HasRunError() {
+		return first
+	}
 	a, takes := r.proposed(s, first, again)
 	if r.may&takes != takes {
-		a = first
+		panic(fmt.Sprintf("the run %s may not change %s from %s to %s", r.name, first.trial.Name(), first.result.State(), a.result.State()))
 	}
+	return a
+}
+
+// merged is outcome, with the seconds of both runs.
+func (r *reason) merged(s *Scheduler, first, again attempt) attempt {
+	a := r.outcome(s, first, again)
 	if r.isAboutRun {
 		a.setup = first.setup // a later reason begins with the whole trial, and this one applies again
 	}
@@ -138,12 +177,7 @@ func takeIfReached(_ *Scheduler, first, again attempt) attempt {
 	return again
 }
 
-func takeUnlessBroken(_ *Scheduler, first, again attempt) attempt {
-	if first.result.Breaks {
-		return first
-	}
-	return again
-}
+func takeAlways(_ *Scheduler, _, again attempt) attempt { return again }
 
 // takeIfDamaged takes a further run that has damage to report. Otherwise the cell gets only the damage that the user has allowed.
 func takeIfDamaged(_ *Scheduler, first, again attempt) attempt {
@@ -153,6 +187,7 @@ func takeIfDamaged(_ *Scheduler, first, again attempt) attempt {
 	}
 	again.result.KeepNotesOf(first.result)
 	again.result.KeepFollowUpsOf(first.result)
+	again.result.KeepProblemsOf(first.result)
 	return again
 }
 

@@ -2,7 +2,6 @@ package schedule
 
 import (
 	"context"
-	"errors"
 	"reflect"
 	"slices"
 
@@ -21,8 +20,8 @@ import (
 
 // This file plays one cell.
 
-// RunCell plays a trial as often as its result needs.
-func (s *Scheduler) RunCell(t trial.Trial) result.CellResult {
+// runWithReasons plays a trial with the scheduler's own baseline, as often as its result needs.
+func (s *Scheduler) runWithReasons(t trial.Trial) result.CellResult {
 	ctx, stop := context.WithCancel(s.ctx)
 	defer stop() // ends a second run that is not needed
 	first := setup{s.At.Baseline, t}
@@ -92,11 +91,7 @@ func (s *Scheduler) record(ctx context.Context, b *baseline.Baseline, t trial.Tr
 	if b.Program == spec.Application {
 		play = s.playRequests
 	}
-	rec, err := play(ctx, run)
-	if errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil { // on a busy machine, the sweep's own requests may take seconds
-		return play(ctx, run)
-	}
-	return rec, err
+	return play(ctx, run)
 }
 
 // runOf returns a run that does not report what it waits for.
@@ -110,10 +105,14 @@ func (s *Scheduler) judge(ctx context.Context, b *baseline.Baseline, t trial.Tri
 	rec, err := s.record(ctx, b, t)
 	rec.Refused = b.Spec.Policy.Unusual(rec.Refused) // not sooner, because the cell may have ended before the runs without faults
 	if err != nil {
-		rec.Error = err.Error()
+		rec.Error, rec.IsMachineError = err.Error(), isMachineError(err, rec)
 		return result.Judge(rec, b, s.Policy), rec
 	}
 	r := result.Judge(rec, b, s.Policy)
+	if len(r.Problems) > 0 && hasMetFullDisk(rec, b) {
+		rec.Error, rec.IsMachineError = "the program's log says that a disk is full, so this run proves nothing", true
+		return result.Judge(rec, b, s.Policy), rec
+	}
 	if wait := judge.LateWait(r.Breaking(), rec, b); wait > 0 {
 		rec.Late = s.lateOutputs(b, wait)
 		r = result.Judge(rec, b, s.Policy)

@@ -34,8 +34,8 @@ type Config struct {
 	Times    int
 	Recorded func(*recording.Recording) // may be nil
 	Done     func(*result.CellResult)   // is called one at a time; may be nil
-	// InOrder learns what the program does with each input file whole before the next. It is nil unless the files are fed side by side.
-	InOrder func(context.Context) (*baseline.Baseline, error)
+	// InOrder learns what the program of a baseline does with each input file whole before the next. It may be nil.
+	InOrder func(context.Context, *baseline.Baseline) (*baseline.Baseline, error)
 }
 
 // A Scheduler plays the trials of a sweep, several at a time. Its Config may change between two calls of Run.
@@ -46,9 +46,10 @@ type Scheduler struct {
 	begun *earlyRuns // by its own BeginEarly, or nil
 	early *earlyRuns // that it has taken over, or nil
 
-	inOrder   func() *runner.Task[*baseline.Baseline] // calls InOrder once; nil without that
+	inOrder   func() *runner.Task[*baseline.Baseline] // calls InOrder once; nil unless the files are fed side by side
 	splitHarm func() []compare.Finding                // see holdingBackOnce
 	isSplit   bool
+	inTwo     *Scheduler // see newInTwo
 
 	running         sync.WaitGroup
 	controls        *controls
@@ -63,15 +64,20 @@ type Scheduler struct {
 
 // New returns a scheduler whose runs end with ctx, or at Stop.
 func New(ctx context.Context, c Config) *Scheduler {
-	s := &Scheduler{Config: c, controls: &controls{tries: map[string][]*runner.Pending{}}}
+	s := &Scheduler{Config: c, repeated: map[string]bool{}, controls: &controls{tries: map[string][]*runner.Pending{}}}
 	s.ctx, s.stop = context.WithCancel(ctx)
 	s.splitHarm = s.holdingBackOnce()
-	if c.InOrder != nil {
+	s.inTwo = s.newInTwo()
+	if c.InOrder != nil && isSideBySide(c.At.Baseline) {
 		s.inOrder = sync.OnceValue(func() *runner.Task[*baseline.Baseline] {
-			return runner.Go(s.ctx, func() (*baseline.Baseline, error) { return c.InOrder(s.ctx) })
+			return runner.Go(s.ctx, func() (*baseline.Baseline, error) { return c.InOrder(s.ctx, c.At.Baseline) })
 		})
 	}
 	return s
+}
+
+func isSideBySide(b *baseline.Baseline) bool {
+	return b.Program.KeepsRunning() && b.Spec.Input.Order == nil && len(b.Spec.Input.Topics) > 1
 }
 
 // Stop ends all runs, and lets none begin.

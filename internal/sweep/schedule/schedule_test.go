@@ -1,9 +1,7 @@
 package schedule
 
 import (
-	"context"
 	"errors"
-	"fmt"
 	"strings"
 	"testing"
 
@@ -38,25 +36,19 @@ func TestRunThatFails(t *testing.T) {
 	}
 }
 
+// The lenient cell must not pass as "not reached" either.
 func TestCellThatCannotRun(t *testing.T) {
-	for name, c := range map[string]struct {
-		err  error
-		runs int
-	}{
-		"after a timeout it runs once more": {fmt.Errorf("cannot write: %w", context.DeadlineExceeded), 2},
-		"after another error it does not":   {errors.New("no such file"), 1},
-	} {
-		t.Run(name, func(t *testing.T) {
-			runs := 0
-			one, ctx := runner.New(t.Context(), 1, nil)
-			s := New(ctx, Config{Runner: one, At: play.Setting{Start: func(stage.Launch) (play.Broker, error) {
-				runs++
-				return nil, c.err
-			}}})
-			r, _ := s.judge(ctx, &baseline.Baseline{Spec: &spec.Spec{Members: []spec.Member{{}}}}, trial.Trial{Cell: cell.New("start", cell.Before, faults.FaultBacklog, cell.First, "")})
-			if err := one.Fatal(); err != nil || r.Outcome != cell.CouldNotRun || runs != c.runs {
-				t.Errorf("got %q and error %v after %d runs, want %q after %d", r.Outcome, err, runs, cell.CouldNotRun, c.runs)
-			}
-		})
+	for _, fault := range []string{faults.FaultBacklog, cell.Pause} {
+		runs := 0
+		one, ctx := runner.New(t.Context(), 1, nil)
+		b := &baseline.Baseline{Spec: &spec.Spec{Members: []spec.Member{{}}}, Program: spec.Service}
+		s := New(ctx, Config{Runner: one, At: play.Setting{Baseline: b, Start: func(stage.Launch) (play.Broker, error) {
+			runs++
+			return nil, errors.New("too many open files")
+		}}})
+		r := s.RunCell(trial.Trial{Cell: cell.New("start", cell.Before, fault, cell.First, "")})
+		if err := one.Fatal(); err != nil || r.Outcome != cell.CouldNotRun || runs != 2 {
+			t.Errorf("%s: got %q and error %v after %d runs, want %q after 2", fault, r.Outcome, err, runs, cell.CouldNotRun)
+		}
 	}
 }

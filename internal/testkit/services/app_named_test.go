@@ -64,11 +64,11 @@ func TestApplicationRules(t *testing.T) {
 			appDesign{Split: true, Flow: viaOutbox, PollEvery: s, Restart: time.Hour, MarksEarly: true}, cell.Lost, finds(cause.RelayDrops),
 		},
 		{
-			"the run that leaves a request out is slower than those before", "STORE/before/kill/POST-orders.1",
+			"the run that leaves a request out is slower than those before", "STORE/before/kill/POST-orders.post-create-*",
 			appDesign{Flow: viaOutbox, PollEvery: s / 10, ColdSend: 15 * s, Books: booksRows}, cell.ExactlyOnce, nil,
 		},
 		{
-			"the same with a relay that marks its rows", "STORE/before/kill/POST-orders.1",
+			"the same with a relay that marks its rows", "STORE/before/kill/POST-orders.post-create-*",
 			appDesign{Flow: viaOutbox, Marks: true, PollEvery: s / 10, ColdSend: 15 * s, Books: booksRows}, cell.ExactlyOnce, nil,
 		},
 		{
@@ -112,7 +112,7 @@ func TestApplicationRules(t *testing.T) {
 			appDesign{Flow: sendThenCommit, Idempotency: keyWithWork}, cell.Duplicated, finds(cause.WritesApart),
 		},
 		{
-			"a later request that fails is not blamed for a loss", "STORE/before/kill/POST-orders.2",
+			"a later request that fails is not blamed for a loss", "STORE/before/kill/POST-orders.post-book-*",
 			appDesign{Flow: commitThenSend, Books: booksBalance, Confirms: true, Commits: beforeWork, Login: loginInMemory}, cell.Lost, finds(cause.CommitsEarly),
 		},
 	} {
@@ -185,7 +185,7 @@ func TestCausesWithAnOutbox(t *testing.T) {
 		says   check
 	}{
 		"the key is stored after the work": {
-			appDesign{Idempotency: keyAfter, ErrorsIn200: addsError, PollEvery: time.Second / 2}, "STORE/before/cut/POST-orders.2",
+			appDesign{Idempotency: keyAfter, ErrorsIn200: addsError, PollEvery: time.Second / 2}, "STORE/before/cut/POST-orders.*-keys",
 			holds("no advice to add an outbox", func(s *swept) bool { return !s.hasMistake(cause.WritesApart) }),
 		},
 		"the relay marks a row during a later request": {

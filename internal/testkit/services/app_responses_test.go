@@ -15,7 +15,7 @@ import (
 // TestErrorsInsideStatus200 has applications that report a failure in the body.
 func TestErrorsInsideStatus200(t *testing.T) {
 	tier.Need(t, tier.EndToEnd)
-	const cut, fatal = "STORE/before/cut/POST-orders.1", "produce/before/fatal"
+	const cut, fatal = "STORE/before/cut/POST-orders.post-create-*", "produce/before/fatal"
 	for _, c := range []struct {
 		name, cell string
 		design     appDesign
@@ -28,7 +28,7 @@ func TestErrorsInsideStatus200(t *testing.T) {
 		{"a later request needs the id", cut, appDesign{ErrorsIn200: addsError, Flow: viaOutbox, Pays: true, Login: loginInTable}, cell.ExactlyOnce, nil},
 		{"the error leaves a row behind", fatal, appDesign{ErrorsIn200: clearsOK, Flow: commitThenSend}, cell.HalfDone, says(inText, "got 200 without a confirmation")},
 		{"the usual response hides the error", fatal, appDesign{ErrorsIn200: clearsOK, Flow: onlySends, IgnoresError: true}, cell.Lost, says(inText, "it got 200, and nothing says that a confirmation is missing")},
-		{"a replay hides the loss", "STORE/after/kill/POST-orders.1", appDesign{ErrorsIn200: clearsOK, Flow: viaOutbox, Idempotency: keyBefore}, cell.Lost, both(finds(cause.WeakKey), says(inText, "after a retry"))},
+		{"a replay hides the loss", "STORE/after/kill/POST-orders.*-keys", appDesign{ErrorsIn200: clearsOK, Flow: viaOutbox, Idempotency: keyBefore}, cell.Lost, both(finds(cause.WeakKey), says(inText, "after a retry"))},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()

@@ -70,7 +70,7 @@ func TestBaseline(t *testing.T) {
 	t.Run("a bug that shows only in the second run is not gone", func(t *testing.T) {
 		r := sweepDesign(t, plain(design{Key: true}), func(o *sweep.Options) {
 			o.Only, o.Earlier, o.Parallel = cells[:1], saved, 1
-			withBugIn(o, plain(skips), 12) // after three runs without faults and eight cells
+			withBugIn(o, plain(skips), 13) // after three runs without faults and nine cells
 		})
 		if r.Changes.Count(result.StillThere) != 1 {
 			t.Error(r)
@@ -120,7 +120,7 @@ func TestList(t *testing.T) {
 	comparesCalls := func(s compare.Sink) bool {
 		return s.Name == compare.CallsSink.Named("POST /charges") && s.Method != compare.NotAtAll
 	}
-	if !r.Passed() || len(r.Cells) > 0 || len(r.Listed) != 29 || !slices.ContainsFunc(r.Listed, namesCall) || !slices.ContainsFunc(r.Compared, comparesCalls) {
-		t.Errorf("want 29 cells that have not run, and POST /charges as a call and as an output:\n%s", r)
+	if !r.Passed() || len(r.Cells) > 0 || len(r.Listed) != 30 || !slices.ContainsFunc(r.Listed, namesCall) || !slices.ContainsFunc(r.Compared, comparesCalls) {
+		t.Errorf("want 30 cells that have not run, and POST /charges as a call and as an output:\n%s", r)
 	}
 }

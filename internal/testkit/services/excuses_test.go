@@ -87,7 +87,7 @@ func TestExcusesOfApplications(t *testing.T) {
 		{"a row stays as it was", before, appDesign{Books: booksRows, Idempotent: true, Confirms: true, OnFailure: skipsFailure}, cell.Lost, true, nil},
 		{"attempts of a worker", before, appDesign{style: style{Attempts: true}, Books: booksRows, Idempotent: true}, cell.ExactlyOnce, false, noted(note.Differs)},
 		{"attempts of a relay", "relay:produce/before/fatal", appDesign{style: style{Attempts: true}, Marks: true}, cell.ExactlyOnce, false, noted(note.Differs)},
-		{"an error inside status 200", "api:STORE/before/cut/POST-orders.1", appDesign{ErrorsIn200: clearsOK}, cell.ExactlyOnce, false, mentions("--forbid " + note.NoConfirmation)},
+		{"an error inside status 200", "api:STORE/before/cut/POST-orders.post-create-*", appDesign{ErrorsIn200: clearsOK}, cell.ExactlyOnce, false, mentions("--forbid " + note.NoConfirmation)},
 	} {
 		for language, s := range styles {
 			t.Run(c.name+" in "+language, func(t *testing.T) {

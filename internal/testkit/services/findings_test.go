@@ -93,7 +93,7 @@ func TestProcessToChange(t *testing.T) {
 func TestCopyOfRelayIsNoRetry(t *testing.T) {
 	tier.Need(t, tier.EndToEnd)
 	d := appDesign{Flow: viaOutbox, PollEvery: 5 * time.Second, Marks: true, Books: booksBalance, Commits: afterRecord, OnFailure: retries, WorkTime: 300 * time.Millisecond, Orders: 3}
-	r := sweepApp(t, &d, "STORE/before/outage/POST-orders.2")
+	r := sweepApp(t, &d, "STORE/before/outage/POST-orders.post-finish-outbox")
 	r.want(t, findsOnly(cause.RepeatsWork), says(inAdvice, "a record may come again"))
 }
 
@@ -151,7 +151,7 @@ func TestRepeatWithoutItsCell(t *testing.T) {
 		t.Errorf("the error is %q", r.Error)
 	}
 	r := sweepDesign(t, plain(design{Key: true}), only("produce/before/fatal/first", "garbage"))
-	if !r.Passed() || len(r.Untested) != 1 || !strings.Contains(r.Untested[0]+r.Remedies[r.Untested[0]], "--only") {
-		t.Errorf("beside a cell that is left, want an untested part that names --only:\n%s", r)
+	if len(r.Cells) > 0 || !strings.Contains(r.Error, "--only produce/before/fatal/first ") {
+		t.Errorf("beside a cell that is left, want an error that names the pattern:\n%s", r)
 	}
 }

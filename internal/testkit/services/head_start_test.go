@@ -104,7 +104,7 @@ func TestHeadStart(t *testing.T) {
 			t.Parallel()
 			with := func(parallel int) (*swept, *diary) {
 				return c.sweep(t, func(o *sweep.Options) {
-					o.Parallel, o.Only = parallel, []string{"kill", "fatal"}
+					o.Parallel, o.Only = parallel, []string{"kill"}
 					if c.change != nil {
 						c.change(o)
 					}

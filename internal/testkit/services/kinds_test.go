@@ -59,7 +59,7 @@ func TestRareHandler(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			r := sweepDesign(t, c.design, only("cut", "fatal", "offset_commit/before/kill"))
+			r := sweepDesign(t, c.design, onlyAmong(t, c.design, "cut", "fatal", "offset_commit/before/kill"))
 			if r.Passed() || !slices.Contains(r.Findings[0].Cells, c.cell) || strings.Join(r.Findings[0].Kinds, ", ") != c.kind {
 				t.Errorf("want a finding for %q in %s:\n%s", c.kind, c.cell, r)
 			}

@@ -38,7 +38,7 @@ func TestMoved(t *testing.T) {
 }
 
 func TestForbidMovedInApplication(t *testing.T) {
-	const name = "STORE/before/cut/POST-orders.1"
+	const name = "STORE/before/cut/POST-orders.post-book-bookings"
 	for _, c := range []struct {
 		name      string
 		onFailure onFailure

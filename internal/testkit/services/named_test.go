@@ -97,7 +97,7 @@ func TestRules(t *testing.T) {
 		{"the same with a commit on a timer", "dead-letter", design{OnBad: movesBad, SkipsDeadLetter: true, Commits: timerDone, CommitEvery: 30 * s, Key: true}, cell.Lost, result.Failed, nil},
 		{"it is written again", "dead-letter", design{OnBad: movesBad, Key: true}, cell.ExactlyOnce, result.Passed, nil},
 		{"it is written to a table again", "dead-letter", design{Sink: toTable, OnBad: movesBad, BadToTable: true, Key: true}, cell.ExactlyOnce, result.Passed, nil},
-		{"a bad record is only logged", "dead-letter", design{Key: true}, cell.NotReached, result.Passed, nil},
+		{"a bad record is only logged", "dead-letter", design{Key: true}, cell.NotReached, result.Undecided, nil},
 
 		{"a bad record counts for a batch, so the last one is never full", "empty-object",
 			design{layout: layout{Layout: batchedOutputs}, Works: fullBatches, BatchSize: 4, Records: 12, Sink: toTopic, OnBad: batchesBad}, cell.Undecided, result.Passed, says(inText, "past the bad record")},
@@ -115,7 +115,7 @@ func TestRules(t *testing.T) {
 		{"only a kill leaves a rest", "offset_commit/after/kill", design{Works: fullBatches, BatchSize: 4, Key: true}, cell.ExactlyOnce, result.Passed, nil},
 		{"a rest that no batch explains", "STORE/after/kill/1", design{OnFailure: staysStuck, Key: true, RejectsRepeat: true, Sink: toTable, Records: 3}, cell.Undecided, result.Undecided, says(inText, "also after a restart")},
 		{"a timer commits a batch that is not full", "alone", design{Works: fullBatches, BatchSize: 4, Commits: timerFetched, CommitEvery: 5 * s, Key: true}, cell.Lost, result.Failed, mentions(`"o-01"`)},
-		{"the timer commits only what is done", "alone", design{Works: fullBatches, BatchSize: 4, Commits: timerDone, CommitEvery: 5 * s, Key: true}, cell.NotReached, result.Passed, nil},
+		{"the timer commits only what is done", "alone", design{Works: fullBatches, BatchSize: 4, Commits: timerDone, CommitEvery: 5 * s, Key: true}, cell.NotReached, result.Undecided, nil},
 		{"a timer writes the batch first", "alone", design{Works: timedBatches, BatchSize: 4, FlushAfter: 2 * s, Commits: timerDone, CommitEvery: 5 * s, Key: true}, cell.ExactlyOnce, result.Passed, nil},
 		{"records are filtered out", "backlog", design{Filters: true, Key: true}, cell.ExactlyOnce, result.Passed, says(inWithoutFaults, `no output names orders "o-03" (line 3), "o-08" (line 8)`)},
 		{"each record is written twice", "backlog", design{WritesTwice: true}, cell.ExactlyOnce, result.Passed, mentions("--forbid " + note.Twice)},

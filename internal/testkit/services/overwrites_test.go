@@ -111,7 +111,8 @@ func TestJoinAndLastBatch(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			c.Versions, c.Partitions = true, 2
-			r := sweepDesign(t, overwriting(upserts, c.design), only("backlog", "join"))
+			d := overwriting(upserts, c.design)
+			r := sweepDesign(t, d, onlyAmong(t, d, "backlog", "join"))
 			hasJoin := slices.ContainsFunc(r.Cells, func(one result.CellResult) bool { return one.Fault == "join" })
 			if !r.Passed() || hasJoin != c.wantsJoin {
 				t.Errorf("want a pass, and join=%v:\n%s", c.wantsJoin, r)

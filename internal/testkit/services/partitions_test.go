@@ -14,7 +14,7 @@ import (
 
 // whyOnePartition returns why a sweep has fallen back to one partition, or "".
 func whyOnePartition(s *swept) string {
-	if i := slices.IndexFunc(s.NotTried, func(u trial.Untried) bool { return u.What == "several partitions" }); i >= 0 {
+	if i := slices.IndexFunc(s.NotTried, func(u trial.Untried) bool { return strings.HasPrefix(u.What, "several partitions") }); i >= 0 {
 		return s.NotTried[i].Why
 	}
 	return ""
@@ -56,6 +56,9 @@ func TestTwoPartitions(t *testing.T) {
 		},
 		"updates with different keys, and an early commit": {
 			overwriting(upserts, design{Commits: beforeWork}), "overtaken", withKey("cents"), result.Failed, "with two, ",
+		},
+		"updates with different keys, and a cell that needs two partitions": {
+			overwriting(upserts, design{}), "partition-error", withKey("cents"), result.Passed, "with two, ",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

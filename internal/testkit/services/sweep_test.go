@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -13,6 +14,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
@@ -116,6 +118,14 @@ func sweepDesign(t *testing.T, d *design, change func(*sweep.Options)) *swept {
 		change(&o)
 	}
 	return sweepModel(t, d, o)
+}
+
+// onlyAmong is only for those of some patterns that match a cell of a design.
+func onlyAmong(t *testing.T, d *design, patterns ...string) func(*sweep.Options) {
+	listed := sweepDesign(t, d, func(o *sweep.Options) { o.List = true }).Listed
+	return only(lists.Filter(patterns, func(pattern string) bool {
+		return slices.ContainsFunc(listed, func(c result.ListedCell) bool { return c.Matches(pattern) })
+	})...)
 }
 
 // program returns the flags that the manual asks for.

@@ -136,3 +136,11 @@ func TestSlowFirstSend(t *testing.T) {
 		})
 	}
 }
+
+// The relay polls less often than a cell waits for its fault at first.
+func TestFaultAtSlowRelay(t *testing.T) {
+	tier.Need(t, tier.EndToEnd)
+	if s := sweepDesign(t, designOf(2000592), only("STORE/after/cut/2")); !s.Passed() || s.reachedCells() != 1 {
+		t.Errorf("want a second run that reaches the fault:\n%s", s)
+	}
+}

@@ -58,9 +58,14 @@ func (s *overlapSearch) handlingOf(request int) *handling {
 		return h
 	}
 	h := &handling{request: request, acts: recording.ActsOf(s.Usual, request)}
+	roles, hasSent := s.RolesAt(request), false
 	for n, act := range h.acts {
+		hasSent = hasSent || act.Kind == trace.Written
 		if act.Kind != trace.Called || baseline.IsAfterResponse(h.acts, n) || baseline.IsByConsumer(h.acts, n) {
 			continue
+		}
+		if r := roles[trial.Caller{Instance: act.Instance, Shape: act.Shape}]; hasSent && r.IsAfterFetch && !r.MayBeHandler {
+			continue // a consumer's call, which has only happened to be faster than the response
 		}
 		if len(h.calls) > 0 && h.acts[h.calls[0]].Instance != act.Instance {
 			continue // the handler is in the process that has made the first call

@@ -43,7 +43,8 @@ const (
 	Rebalance    = "rebalance"
 	Order        = "order"
 	Registry     = "registry"
-	NoCell       = "no-cell" // it leaves the sweep undecided
+	NoCell       = "no-cell"    // it leaves the sweep undecided
+	Uncompared   = "uncompared" // so does this
 
 	Differs        = "differs"
 	Background     = "background"
@@ -66,7 +67,7 @@ func (n Note) IsAboutRealData() bool {
 
 // Names lists the names of all notes.
 var Names = []string{
-	Unserved, UnknownTopic, EmptyTopic, Uncommitted, Blocked, Stale, Teardown, Bypass, Twice, NewTopic, NoCell,
+	Unserved, UnknownTopic, EmptyTopic, Uncommitted, Blocked, Stale, Teardown, Bypass, Twice, NewTopic, NoCell, Uncompared,
 	Repeated, GivenUp, StillFailing, Idle, FailingCall, Doubled, Registry, Outside,
 	NoEffect, NoConfirmation, Differs, Background, Expired, NoRecord, Sigterm, Rebalance, Order,
 	SharedKey, Resent, TopicOrder, Lease, Refused, LowCommit, OriginalChanged,
@@ -215,9 +216,10 @@ type Note struct {
 	Forbidden bool   `json:"forbidden,omitempty"` // it fails the sweep
 	IsOpen    bool   `json:"undecided,omitempty"` // it leaves the sweep undecided
 
-	IsExempt    bool   `json:"-"` // --forbid NAME does not count it, because only a fault has shown it at which a program may give up
-	ForbiddenBy string `json:"-"` // the value of --forbid
-	Dependency  string `json:"-"` // that NoCell is about, or "" for the whole program
+	IsExempt    bool   `json:"-"`                // --forbid NAME does not count it, because only a fault has shown it at which a program may give up
+	ForbiddenBy string `json:"-"`                // the value of --forbid
+	Dependency  string `json:"-"`                // that NoCell is about, or "" for the whole program
+	Ignore      string `json:"ignore,omitempty"` // the value of --ignore that answers Uncompared
 }
 
 // IsBlock reports whether a note says that a bad record blocks its partition.
@@ -225,6 +227,12 @@ func (n Note) IsBlock() bool { return n.Name == Blocked }
 
 // Flag returns the flag that has forbidden a note, or else the one to advise.
 func (n Note) Flag() string { return "--forbid " + text.ShellWord(cmp.Or(n.ForbiddenBy, n.Name)) }
+
+// OfUncompared says that no cell could show a wrong number in a field.
+func OfUncompared(field string) Note {
+	return Note{Name: Uncompared, Ignore: phrase.IgnorePattern(field), Text: "the sweep would not notice if the numbers in " + phrase.Quote(field) + " were doubled. " +
+		"If they matter, make them the same in every run without faults, in rows with an id of the input. Otherwise use " + phrase.IgnoreFlag(field)}
+}
 
 // OfSideSink names a sink that gets more after a fault than without.
 func OfSideSink(sink string) Note {

@@ -36,6 +36,8 @@ type Recording struct {
 	Failures int    // exits in a row without any work, before the last
 	Crashing string `json:",omitempty"` // the process that has made those, if it has a name
 
+	IsMachineError bool `json:",omitempty"` // Error can't be the program's reaction to the cell
+
 	Stalled            time.Duration `json:",omitempty"` // how long the program had been silent when the sweep ended it for that
 	Silence            time.Duration `json:",omitempty"` // the same before its last stop
 	Terminated         bool          `json:",omitempty"` // that stop was SIGTERM, and no exit of its own

@@ -1,11 +1,11 @@
 package trial
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/fencepostmq/fencepost/internal/cell"
+	"github.com/fencepostmq/fencepost/internal/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare/naming"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trace"
@@ -30,11 +30,25 @@ type RequestProfile struct {
 	Calls     []Calls
 	First     *Point // its first write, if it makes one before it responds
 
-	Overlaps  []Overlap // of any request of the route
-	Consuming []string  // the texts of the calls that a consumer makes for it
+	Overlaps []Overlap        // of any request of the route
+	Roles    map[Caller]Roles // of the calls that a consumer may make for it
 
 	// Openers has the first request that gives each consumer a record, for those that first get one of this route.
 	Openers map[int]*RequestProfile // by instance
+}
+
+// A Caller is a process, with the shape of one of its calls.
+type Caller struct {
+	Instance int
+	Shape    string
+}
+
+// Roles say which parts of a process may make a call. One process may have the HTTP handler, a relay and a consumer, and nothing on the
+// wire tells them apart. The zero value is a call that is not the consumer's.
+type Roles struct {
+	IsAfterFetch bool // it may be the consumer's
+	MayBeHandler bool // but it has come before the response in every run
+	MayBeRelay   bool // but it only changes a table that is polled
 }
 
 // FirstWrite returns the point of the first write among the chosen acts of the request, or nil. The same process may have made that
@@ -122,18 +136,30 @@ func (pr *Profile) HitCalls(chosen func(*Calls, dependency.Point) bool, hits ...
 	r := pr.Request
 	for i := range pr.Calls {
 		c := &pr.Calls[i]
-		isOther := func(p dependency.Point) bool { return !p.Writes || p.InTxn || !pr.makes(p) }
-		for n, p := range slices.DeleteFunc(slices.Clone(c.Points), isOther) {
+		stored := lists.Filter(c.Points, func(p dependency.Point) bool { return p.Txn != nil && pr.makes(p) })
+		var txns []*dependency.Transaction
+		for _, p := range stored {
+			txns = append(txns, p.Txn)
+		}
+		for n, name := range TransactionNames(txns) {
 			for _, h := range hits {
-				t := r.Trial(fmt.Sprint(r.Route, ".", n+1), h, Point{Dependency: c.Dependency, Call: p})
-				t.IsAfterFetch = slices.Contains(r.Consuming, p.Text)
-				if chosen(c, p) {
-					all = append(all, t)
+				if chosen(c, stored[n]) {
+					all = append(all, pr.HitCall(r.Route+"."+name, h, Point{Dependency: c.Dependency, Call: stored[n]}))
 				}
 			}
 		}
 	}
 	return all
+}
+
+// HitCall returns the cell at a call of a process at a request.
+func (pr *Profile) HitCall(position string, h Hit, at Point) Trial {
+	t := pr.Request.Trial(position, h, at)
+	t.Roles = pr.Request.Roles[Caller{pr.Process.Instance, at.Call.Shape}]
+	if txn := at.Call.Txn; txn != nil { // a commit names no table
+		t.MayBeRelay = pr.Request.Roles[Caller{pr.Process.Instance, txn.Writes[0].Shape}].MayBeRelay
+	}
+	return t
 }
 
 // HitProduces returns the cells at the first Produce to each topic.
@@ -157,9 +183,6 @@ func AtProduce(h Hit) func(*Profile) ([]Trial, []Untried) {
 
 // HitWork returns a cell that holds the first write of a consumer.
 func (pr *Profile) HitWork(what, fault string) ([]Trial, []Untried) {
-	if pr.Process.FirstWork == nil && pr.AtCalls(cell.After, "", "", func(_ *Calls, p dependency.Point) bool { return p.Writes }) != nil {
-		return nil, NotTried(what+pr.OfProcess(), "it writes before the response, so its consumer cannot be told from its handler", "")
-	}
 	if pr.Process.FirstWork == nil {
 		return nil, pr.WhyNoHold(what + pr.OfProcess())
 	}

@@ -36,12 +36,14 @@ type Trial struct {
 	InputEnd    int  // the number of records or requests that the run gets; 0 for all
 	AloneUntil  int  // if it is not 0, the run gets Record alone, and then only the records up to this number; see play.Alone
 	AwaitsRetry bool // see Player.awaitsRetry
+	AwaitsTrap  bool // an earlier run of the cell has not come to its fault, see play.Player.AwaitTrap
 	AwaitsStall bool // an earlier run of the cell has stalled, see play.stallWait
 
 	FileDelay time.Duration // for which the first input file after the fault waits at least, if the files are fed in order
 
+	Roles // of its call, in an application
+
 	RequestIndex int      // the index of the request that the fault is at
-	IsAfterFetch bool     // the call is that of a consumer
 	Topics       []string // that get a bad record, or in which a record waits
 	LeftOut      []int    // the requests that a run without faults does not send
 	Pair         Pair
@@ -55,6 +57,9 @@ type Trial struct {
 	KeepLeases bool // the sweep does not let any lease run out
 
 	WithoutFault bool // the script takes all its other steps; see Fault.HasOwnPace
+
+	NeedsTwo   bool // it is played only with baseline.ChosenPartitions.Two
+	HasMachine bool // no other run of the sweep is alive meanwhile
 
 	KeepsCommand bool // the run starts the user's jar, also if the sweep has extracted it
 }

@@ -24,6 +24,7 @@ type admission struct {
 type ticket struct {
 	state        state
 	ignoresCrowd bool
+	isExclusive  bool // it waits for all earlier runs to end, and all later ones wait for it
 }
 
 type state int
@@ -77,7 +78,16 @@ func (a *admission) leave(t *ticket) {
 
 // isTurnLocked reports whether the ticket at an index is within the limit, and no earlier one waits.
 func (a *admission) isTurnLocked(index int) bool {
-	return index < a.limit && (index == 0 || a.tickets[index-1].state != queued)
+	if index >= a.limit {
+		return false
+	}
+	if index == 0 {
+		return true
+	}
+	if slices.ContainsFunc(a.tickets[:min(index+1, len(a.tickets))], func(t *ticket) bool { return t.isExclusive }) {
+		return false
+	}
+	return a.tickets[index-1].state != queued
 }
 
 // isCalmLocked reports whether the machine has room for a start.

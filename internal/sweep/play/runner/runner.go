@@ -49,7 +49,7 @@ func New(ctx context.Context, limit int, isCrowded func() bool) (*Runner, contex
 // Begin queues a run, and returns at once. Runs are admitted in the order of the calls.
 func (r *Runner) Begin(ctx context.Context, run Run) *Pending {
 	// Two runs without faults have to overlap also on a crowded machine, because that shows a shared port or directory.
-	t := &ticket{ignoresCrowd: run.Trial.Purpose == trial.Learn}
+	t := &ticket{ignoresCrowd: run.Trial.Purpose == trial.Learn, isExclusive: run.Trial.HasMachine}
 	r.update(func() { r.tickets = append(r.tickets, t) })
 	return Go(ctx, func() (rec *recording.Recording, err error) {
 		defer r.leave(t)

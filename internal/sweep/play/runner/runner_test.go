@@ -81,3 +81,19 @@ func TestFatalError(t *testing.T) {
 		}
 	}
 }
+
+func TestRunThatHasTheMachine(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r, ctx := New(t.Context(), 4, nil)
+		first, minutes := time.Now(), make([]float64, 5)
+		for i := range minutes {
+			run := slowRun(func() { minutes[i] = time.Since(first).Minutes() }, io.EOF)
+			run.Trial.HasMachine = i == 2
+			r.Begin(ctx, run)
+		}
+		r.AwaitIdle()
+		if want := []float64{0, 0, 1, 2, 2}; !slices.Equal(minutes, want) {
+			t.Errorf("the runs have begun after %v minutes, want %v", minutes, want)
+		}
+	})
+}

@@ -42,6 +42,7 @@ type CellResult struct {
 	policy     Policy               // see Policy.inCell
 	handedOver bool                 // see isHandedOver
 	aimed      lists.Position       // see Recording
+	hasError   bool                 // see HasRunError
 	outlasted  bool                 // see Recording.OutlastedOutage
 	compared   bool                 // the outcome is that of the comparison
 	hasAdvice  bool                 // see HasAdvice
@@ -60,19 +61,25 @@ func Judge(r *recording.Recording, b *baseline.Baseline, policy Policy) CellResu
 	rules := faults.RulesOf(b, r.Cell)
 	call := faults.CallOf(&b.Profile, r.Cell)
 	rules.Moment = faults.MomentOf(r.Happened(), call) + r.AddedFault()
-	v := judge.Decide(r, b, rules)
-	c := CellResult{
-		Cell: r.Cell, Call: call, ExitCode: r.ExitCode, Restarts: r.Restarts, Seconds: r.Seconds, Output: r.Output, FirstOutput: r.FirstOutput,
-		Outcome: v.Outcome, Report: v.Report, Note: v.Note, Events: v.Events, notes: v.Notes, untried: v.Untried, sideSinks: v.SideSinks, compared: v.Compared,
-		followUps: faults.FollowUpsOf(r, b), addedFault: r.AddedFault(), outlasted: r.OutlastedOutage, handedOver: isHandedOver(r), aimed: r.Aimed, hasAdvice: v.HasAdvice,
-		tooShort: v.TooShort, happened: r.Happened(), verdict: v.Report,
-	}
+	c := Decided(r, judge.Decide(r, b, rules), policy.inCell(r.Cell, &b.Profile, rules.IsLenient))
+	c.Call, c.followUps = call, faults.FollowUpsOf(r, b)
 	if r.Cell.Fault == cell.Replay {
 		c.doubled = faults.DoubledIn(r, b)
 	}
-	c.conclude(v.Problems, policy.inCell(r.Cell, &b.Profile, rules.IsLenient))
 	c.findHandlers(r, b)
 	c.quoteLog(r, b)
+	return c
+}
+
+// Decided returns the result of a run, with the judge's problems as the gate counts them.
+func Decided(r *recording.Recording, v *judge.Decision, policy Policy) CellResult {
+	c := CellResult{
+		Cell: r.Cell, ExitCode: r.ExitCode, Restarts: r.Restarts, Seconds: r.Seconds, Output: r.Output, FirstOutput: r.FirstOutput,
+		Outcome: v.Outcome, Report: v.Report, Note: v.Note, Events: v.Events, notes: v.Notes, untried: v.Untried, sideSinks: v.SideSinks, compared: v.Compared,
+		addedFault: r.AddedFault(), outlasted: r.OutlastedOutage, handedOver: isHandedOver(r), aimed: r.Aimed, hasAdvice: v.HasAdvice,
+		tooShort: v.TooShort, happened: r.Happened(), verdict: v.Report, hasError: r.Error != "",
+	}
+	c.conclude(v.Problems, policy)
 	return c
 }
 
@@ -93,6 +100,9 @@ func (c *CellResult) describe() {
 	c.setOutcome()
 }
 
+// HasRunError reports whether the run of a cell has ended with an error that says nothing about the program.
+func (c *CellResult) HasRunError() bool { return c.hasError && c.Outcome == cell.CouldNotRun }
+
 // HasAdvice reports whether Report says what to do.
 func (c *CellResult) HasAdvice() bool { return c.hasAdvice }
 
@@ -106,18 +116,4 @@ func (c *CellResult) WhenBriefly() string {
 	return faults.BriefClauseOf(c.asPlayed(), c.Call) + c.addedFault
 }
 
-// flakiness orders cells by how likely they break again.
-func (c *CellResult) flakiness() int {
-	const (
-		brokeTwice = iota
-		ranOnce
-		brokeOnlyOnce
-	)
-	switch {
-	case c.BrokeAgain == nil:
-		return ranOnce
-	case !*c.BrokeAgain:
-		return brokeOnlyOnce
-	}
-	return brokeTwice
-}
+func (c *CellResult) brokeOnlyOnce() bool { return c.BrokeAgain != nil && !*c.BrokeAgain }

@@ -71,13 +71,16 @@ func tallyOf(cells []CellResult, matches func(*Problem) bool) tally {
 	return t
 }
 
-func (t tally) has(b Bug) bool { return len(t.cells[b]) > 0 }
+func (t tally) has(b Bug) bool { return b.isAmong(t.order) }
 
 // CellsWithBugs returns the names of the cells in which an earlier report has a bug.
 func CellsWithBugs(earlier *Result) (names []string) {
 	for _, c := range earlier.Cells {
 		if len(c.bugs()) > 0 {
 			names = append(names, c.Name())
+			if c.Request != "" && cell.HasCallNumber(c.Position) { // the name of an earlier release
+				names = append(names, cell.AtAnyCall(c.Cell))
+			}
 		}
 	}
 	return names
@@ -128,7 +131,8 @@ func (r *Result) changesSince(earlier *Result, file string, plan []string, isEnd
 	c := &Changes{File: file, Bugs: []Change{}, earlier: earlier}
 	c.InputChanged = r.Input != earlier.Input || !slices.Equal(r.InputTopics, earlier.InputTopics) || earlier.InputHash != "" && earlier.InputHash != r.InputHash
 	anyProblem := func(p *Problem) bool { return p.Outcome != cell.CouldNotRun && !p.IsOpen }
-	before, now, seenBefore, seenNow := tallyOf(earlier.Cells, (*Problem).IsBug), tallyOf(r.Cells, (*Problem).IsBug), tallyOf(earlier.Cells, anyProblem), tallyOf(r.Cells, anyProblem)
+	before, now := tallyOf(earlier.Cells, (*Problem).IsBug), tallyOf(r.Cells, (*Problem).IsBug)
+	seenBefore, seenNow := tallyOf(earlier.Cells, func(*Problem) bool { return true }), tallyOf(r.Cells, anyProblem)
 	for _, b := range seenNow.order {
 		change := Change{Bug: b, Status: BugNew, Cells: seenNow.cells[b]}
 		wasTried := func(c CellResult) bool { return c.IsDecided() && slices.Contains(change.Cells, c.Name()) }

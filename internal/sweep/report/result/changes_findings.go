@@ -49,6 +49,16 @@ func (c *Changes) Of(b Bug) Change {
 	return c.Bugs[slices.IndexFunc(c.Bugs, func(other Change) bool { return other.Bug == b })]
 }
 
+// listedAs returns the entries of Bugs for some bugs of the earlier report. One that is still there has the class of its fault in this sweep.
+func (c *Changes) listedAs(past []Bug) (bugs []Bug) {
+	for _, change := range c.Bugs {
+		if slices.Contains(past, change.Bug) || change.Status == StillThere && change.isAmong(past) {
+			bugs = append(bugs, change.Bug)
+		}
+	}
+	return bugs
+}
+
 // summary returns the first of some statuses that one of the bugs has, with those bugs.
 func (c *Changes) summary(bugs []Bug, among ...Status) ChangedFinding {
 	for _, status := range among {
@@ -81,7 +91,7 @@ func (c *Changes) group(r *Result) {
 	for _, f := range past {
 		isListed := func(now Finding) bool { return now.IsBug() && shares(now.bugs(), f.bugs) }
 		if !slices.ContainsFunc(r.Findings, isListed) { // it may still be there, and be allowed now
-			c.Findings = append(c.Findings, c.summary(f.bugs, StillThere, NotTried, BugGone))
+			c.Findings = append(c.Findings, c.summary(c.listedAs(f.bugs), StillThere, NotTried, BugGone))
 		}
 	}
 	for _, b := range c.Bugs {
@@ -96,7 +106,7 @@ func (c *Changes) group(r *Result) {
 }
 
 func shares(a, b []Bug) bool {
-	return slices.ContainsFunc(a, func(bug Bug) bool { return slices.Contains(b, bug) })
+	return slices.ContainsFunc(a, func(bug Bug) bool { return bug.isAmong(b) })
 }
 
 // pastCells returns the cells of the earlier findings that have one of some bugs.

@@ -16,7 +16,7 @@ func TestReleasedReport(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	want := []Bug{{cell.WrongValue, "too high", "accounts", cell.ClassPause}, {cell.WrongValue, "too high", "accounts", cell.ClassFailure}}
+	want := []Bug{{cell.WrongValue, "too high", "accounts", "", cell.ClassPause}, {cell.WrongValue, "too high", "accounts", "", cell.ClassFailure}}
 	if diff := cmp.Diff(want, Policy{}.Since(r).KnownBugs); diff != "" {
 		t.Errorf("(-want +got)\n%s", diff)
 	}
@@ -45,7 +45,7 @@ func TestReportAsSaved(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	want := []Bug{{cell.WrongValue, "too high", "größen", cell.ClassPause}, {cell.WrongValue, "too high", "größen", cell.ClassFailure}}
+	want := []Bug{{cell.WrongValue, "too high", "größen", "", cell.ClassPause}, {cell.WrongValue, "too high", "größen", "", cell.ClassFailure}}
 	for name, content := range fixture.AsSaved(strings.ReplaceAll(string(released), "accounts", "größen")) {
 		r, err := parseEarlier(content)
 		if diff := cmp.Diff(want, Policy{}.Since(r).KnownBugs); err != nil || diff != "" {

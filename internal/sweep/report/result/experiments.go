@@ -67,6 +67,7 @@ func ExplainByIdleRestarts(cells []CellResult, r *recording.Recording, b *baseli
 		for j := range c.Problems {
 			if p, why := &c.Problems[j], damaged[c.Problems[j].Sink]; why != nil && c.handedOver && p.IsBug() && mayBeMemory(&p.Problem) {
 				p.BlameMemory(why)
+				c.recognize()
 				c.rewriteReport()
 			}
 		}
@@ -95,7 +96,7 @@ func ShrinksOf(cells []CellResult, trials []trial.Trial, b *baseline.Baseline) (
 			continue
 		}
 		for _, m := range f.members {
-			i := slices.IndexFunc(trials, func(t trial.Trial) bool { return t.Name() == m.cell.Name() })
+			i := slices.IndexFunc(trials, func(t trial.Trial) bool { return t.Name() == m.cell.Name() && !t.NeedsTwo })
 			if i < 0 || m.Finding == nil || m.IsApart || m.Mistake != f.Mistake {
 				continue
 			}
@@ -120,6 +121,7 @@ func (s *Shrink) Explain(r, control *recording.Recording, b *baseline.Baseline) 
 			m.Mistake, m.Process, m.Reach = p.Mistake, p.Process, cause.AtThisFault
 			m.LeadsToRetry = p.LeadsToRetry
 		}
+		m.cell.recognize()
 		m.cell.rewriteReport()
 	}
 }

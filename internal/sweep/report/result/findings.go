@@ -67,6 +67,9 @@ func FindingsOf(cells []CellResult) []Finding {
 		all[i].add(s)
 	}
 	all = joinSharedCode(all)
+	for i := range all {
+		all[i] = all[i].withReliableLead()
+	}
 	order := append([]string{string(cell.Lost), string(cell.HalfDone), string(cell.Unexpected), string(cell.WrongValue)}, cell.OutcomeNames()...)
 	const (
 		breakingBug = iota
@@ -99,7 +102,7 @@ func isWarning(p *Problem) bool {
 	return p.warns || p.Outcome == cell.Stalled || p.Outcome == cell.Undecided
 }
 
-// sightingsOf returns the problems that are best at explaining their finding first. Among equals, that is the one which can be repeated most reliably.
+// sightingsOf returns the problems that are best at explaining their finding first. Equals keep the order of the plan.
 func sightingsOf(cells []CellResult) (all []cellProblem) {
 	for i := range cells {
 		for j := range cells[i].Problems {
@@ -112,6 +115,12 @@ func sightingsOf(cells []CellResult) (all []cellProblem) {
 	for i, s := range all {
 		all[i].isInEveryKind = s.handler.IsSet() && showsInEveryKind(s, cells)
 	}
+	slices.SortStableFunc(all, byExplanation)
+	return all
+}
+
+// byExplanation puts the problem first that explains a finding better.
+func byExplanation(a, b cellProblem) int {
 	const (
 		explainedBreak = iota
 		explained
@@ -139,10 +148,22 @@ func sightingsOf(cells []CellResult) (all []cellProblem) {
 		}
 		return anyHandler
 	}
-	slices.SortStableFunc(all, func(a, b cellProblem) int {
-		return cmp.Or(standing(a)-standing(b), cmp.Compare(a.Reach, b.Reach), precision(a)-precision(b), a.cell.flakiness()-b.cell.flakiness())
-	})
-	return all
+	return cmp.Or(standing(a)-standing(b), cmp.Compare(a.Reach, b.Reach), precision(a)-precision(b))
+}
+
+// withReliableLead returns the finding with another first cell, if its own did not break a second time and another explains it as well.
+// A second run that did break changes nothing, because whichever cell happens to finish first gets that run.
+func (f Finding) withReliableLead() Finding {
+	lead := f.members[0]
+	i := slices.IndexFunc(f.members, func(s cellProblem) bool { return !s.cell.brokeOnlyOnce() && byExplanation(s, lead) == 0 })
+	if i <= 0 {
+		return f
+	}
+	reordered := Finding{Problem: *f.members[i].Problem}
+	for _, s := range slices.Concat(f.members[i:i+1], f.members[:i], f.members[i+1:]) {
+		reordered.add(s)
+	}
+	return reordered
 }
 
 // hasCauseOf takes a problem that names no process for one of any.

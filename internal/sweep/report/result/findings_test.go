@@ -61,3 +61,23 @@ func TestNoIgnoreAfterLoss(t *testing.T) {
 		}
 	}
 }
+
+// Whichever cell finishes first gets the second run.
+func TestFindingsDoNotDependOnSecondRun(t *testing.T) {
+	kill := func(api string, sinks ...string) CellResult {
+		return lossIn(cell.New(api, cell.After, cell.Kill, cell.First, ""), "", sinks...)
+	}
+	cellsOfFindings := func(first int) (all [][]string) {
+		cells := []CellResult{kill("fetch", "a"), kill("produce", "b"), kill("offset_commit", "a", "b")}
+		cells[first].BrokeAgain = new(true)
+		for _, f := range FindingsOf(cells) {
+			all = append(all, f.Cells)
+		}
+		return all
+	}
+	for first := range 3 {
+		if got, want := cellsOfFindings(first), cellsOfFindings(0); !slices.EqualFunc(got, want, slices.Equal) {
+			t.Errorf("if cell %d finishes first, the findings have %q, and otherwise %q", first, got, want)
+		}
+	}
+}

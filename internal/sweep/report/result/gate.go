@@ -2,12 +2,14 @@ package result
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 
 	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/faults"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/note"
+	"github.com/fencepostmq/fencepost/internal/text"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 )
 
@@ -35,6 +37,29 @@ func (r *Result) State() State {
 	case slices.ContainsFunc(r.Cells, func(c CellResult) bool { return c.IsOpen }):
 		return Undecided
 	case slices.ContainsFunc(r.Notes, func(n note.Note) bool { return n.IsOpen }):
+		return Undecided
+	}
+	return Passed
+}
+
+// RunError returns the error of a sweep that has failed only because some cells could not run, and otherwise nil.
+func (r *Result) RunError() error {
+	if r.CouldNotRun == 0 || r.Broken > r.CouldNotRun {
+		return nil
+	}
+	if slices.ContainsFunc(r.Notes, func(n note.Note) bool { return n.Forbidden }) {
+		return nil
+	}
+	c := r.Cells[slices.IndexFunc(r.Cells, func(c CellResult) bool { return c.Breaks })]
+	return fmt.Errorf("%s could not run, so the sweep has no verdict. %s: %s", text.Plural(r.CouldNotRun, "cell"), text.Printable(c.Name()), text.PrintableLines(c.Report))
+}
+
+// State returns what a cell makes of its sweep.
+func (c *CellResult) State() State {
+	switch {
+	case c.Breaks:
+		return Failed
+	case c.IsOpen:
 		return Undecided
 	}
 	return Passed
@@ -75,13 +100,40 @@ func (c *CellResult) count(found judge.Problem, isBlocked bool) Problem {
 	bug := bugOf(p, c.Cell)
 	switch state {
 	case Failed:
-		p.Known = p.Outcome != cell.CouldNotRun && slices.Contains(c.policy.KnownBugs, bug)
+		p.Known = p.Outcome != cell.CouldNotRun && bug.isAmong(c.policy.KnownBugs)
 		p.Breaks = !p.Known
 	case Undecided:
-		p.IsOpen, p.warns = !slices.Contains(c.policy.Seen, bug), true
+		p.IsOpen, p.warns = !bug.isAmong(c.policy.Seen), true
 	case Passed:
 	}
 	return p
+}
+
+// doubtUnreached adds the problem that the fault of a cell did not happen. It leaves the sweep undecided, unless the user has answered it.
+func (c *CellResult) doubtUnreached(found judge.Problem) {
+	if len(c.Problems) > 0 {
+		return // --forbid has named the outcome
+	}
+	found.Outcome = cell.NotReached
+	if answer, _ := c.policy.answer(subject{cell: c.Cell, name: cell.NotReached}); answer == allowed {
+		return
+	}
+	c.Problems = []Problem{{Problem: found, IsOpen: true, warns: true}}
+	c.rewriteReport()
+}
+
+// recognize decides again which bugs of a cell the earlier report has, because further runs may have changed their mistakes.
+func (c *CellResult) recognize() {
+	for i := range c.Problems {
+		p := &c.Problems[i]
+		if !p.IsBug() {
+			continue
+		}
+		p.knownAs = knownAs(*p, c.Cell, c.policy.KnownBugs)
+		p.Known = bugOf(*p, c.Cell).isAmong(c.policy.KnownBugs)
+		p.Breaks = !p.Known
+	}
+	c.setOutcome()
 }
 
 // stateOf returns what a problem makes of a sweep if the user says nothing about it.
@@ -207,7 +259,7 @@ func (r *Result) addNote(n note.Note, s subject, policy Policy) {
 	if answer == forbidden {
 		n.Forbidden, n.ForbiddenBy = true, by.String()
 	}
-	n.IsOpen = n.Name == note.NoCell && answer == unanswered && !policy.lackedCellsAt(n.Dependency)
+	n.IsOpen = answer == unanswered && policy.isOpen(n)
 
 	variesByRun := n.Name == note.Teardown || n.Name == note.SharedKey
 	i := slices.IndexFunc(r.Notes, func(other note.Note) bool { return other.Name == n.Name && (other.Text == n.Text || variesByRun) })

@@ -64,6 +64,8 @@ func (r *Result) question() *Question {
 	for _, n := range r.Notes {
 		switch {
 		case !n.IsOpen:
+		case n.Ignore != "":
+			q.Ignore = text.AppendNew(q.Ignore, n.Ignore)
 		case n.Dependency != "":
 			q.Values = text.AppendNew(q.Values, ended.Selector{Pattern: "*", Outcome: cell.Outcome(n.Name), Place: n.Dependency}.String())
 		default:

@@ -6,6 +6,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/ended"
 	"github.com/fencepostmq/fencepost/internal/sweep/faults"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 )
 
@@ -33,6 +34,18 @@ func (p Policy) Since(earlier *Result) Policy {
 	p.KnownBugs = tallyOf(earlier.Cells, (*Problem).IsBug).order
 	p.Seen = tallyOf(earlier.Cells, func(*Problem) bool { return true }).order
 	return p
+}
+
+// isOpen reports whether a note says that something essential is not tested, and no earlier report has said so.
+func (p Policy) isOpen(n note.Note) bool {
+	switch n.Name {
+	case note.NoCell:
+		return !p.lackedCellsAt(n.Dependency)
+	case note.Uncompared:
+		isSame := func(other note.Note) bool { return other.Name == n.Name && other.Ignore == n.Ignore }
+		return p.earlier == nil || !slices.ContainsFunc(p.earlier.Notes, isSame)
+	}
+	return false
 }
 
 // lackedCellsAt reports whether there is an earlier report, and it has no cell at a dependency either.

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/fencepostmq/fencepost/internal/cell"
+	"github.com/fencepostmq/fencepost/internal/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/faults"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/note"
 	"github.com/fencepostmq/fencepost/internal/text"
@@ -13,15 +14,17 @@ import (
 
 // A Repeat is a sweep that shows whether a finding is fixed.
 type Repeat struct {
-	Only   []string // the patterns of its cells, beginning with that of the first cell of the finding
+	Only   []string // the patterns of its cells, the most telling first
 	Forbid []string // the values of --forbid
 }
 
 // RepeatOf returns the sweep that repeats a finding.
 func (r *Result) RepeatOf(f *Finding) Repeat {
-	repeat := Repeat{Only: []string{cell.AtAnyCall(r.Cell(f).Cell)}}
+	var repeat Repeat
+	for _, c := range r.withoutOtherBugs(f).cellsToRepeat() {
+		repeat.Only = text.AppendNew(repeat.Only, cell.AtAnyCall(c.Cell))
+	}
 	for _, s := range f.members {
-		repeat.Only = text.AppendNew(repeat.Only, cell.AtAnyCall(f.plainestFor(s).Cell))
 		if s.ForbiddenBy != "" {
 			repeat.Forbid = text.AppendNew(repeat.Forbid, s.ForbiddenBy)
 		}
@@ -41,6 +44,47 @@ func (r *Result) RepeatOf(f *Finding) Repeat {
 	return repeat
 }
 
+// withoutOtherBugs returns a finding without the cells that also show another bug, as far as other cells show the same damage.
+// Those would still break after the finding is fixed.
+func (r *Result) withoutOtherBugs(f *Finding) *Finding {
+	isOwn := func(s cellProblem) bool { return !r.hasOtherBug(f, s.cell.Cell) }
+	own := lists.Filter(f.members, isOwn)
+	return &Finding{members: lists.Filter(f.members, func(s cellProblem) bool {
+		return isOwn(s) || !slices.ContainsFunc(own, s.hasDamageOf)
+	})}
+}
+
+func (s cellProblem) hasDamageOf(other cellProblem) bool {
+	return other.Sink == s.Sink && !s.isInOtherHandlerThan(other)
+}
+
+// cellsToRepeat returns the first cell of a finding, one for each damaged output, and one that shows the bug reliably.
+// If no cell does, it returns all, so that the bug has the best chance to show.
+func (f *Finding) cellsToRepeat() []*CellResult {
+	chosen, all := []*CellResult{f.members[0].cell}, []*CellResult{}
+	for _, s := range f.members {
+		chosen, all = append(chosen, f.plainestFor(s)), append(all, s.cell)
+	}
+	if slices.ContainsFunc(chosen, (*CellResult).isReliable) {
+		return chosen
+	}
+	if i := slices.IndexFunc(all, (*CellResult).isReliable); i >= 0 {
+		return append(chosen, all[i])
+	}
+	return append(chosen, all...)
+}
+
+// isReliable reports whether a cell is likely to show its bug in every run.
+func (c *CellResult) isReliable() bool {
+	if c.brokeOnlyOnce() {
+		return false
+	}
+	if c.BrokenRuns < c.Runs {
+		return false
+	}
+	return !faults.DependsOnTiming(c.Cell)
+}
+
 // hasOtherBug reports whether a cell shows a bug that is not the finding. It would still break after the finding is fixed.
 func (r *Result) hasOtherBug(f *Finding, c cell.Cell) bool {
 	return slices.ContainsFunc(r.Findings, func(other Finding) bool {
@@ -53,7 +97,7 @@ func (r *Result) hasOtherBug(f *Finding, c cell.Cell) bool {
 func (f *Finding) plainestFor(s cellProblem) *CellResult {
 	var best *CellResult
 	for _, other := range f.members {
-		if other.Sink != s.Sink || s.isInOtherHandlerThan(other) {
+		if !s.hasDamageOf(other) {
 			continue
 		}
 		if best == nil || f.problemsIn(other.cell) < f.problemsIn(best) {

@@ -27,6 +27,13 @@ func lossIn(c cell.Cell, mistake cause.Mistake, sinks ...string) CellResult {
 	return r
 }
 
+func afterFetch(fault string) cell.Cell { return cell.New("fetch", cell.After, fault, cell.First, "") }
+
+func onlyOnce(c CellResult) CellResult {
+	c.AddSecondRun(CellResult{})
+	return c
+}
+
 func TestRepeatOf(t *testing.T) {
 	planned := []cell.Cell{cutInsert, rejectedSend, outageOfDB, outageOfAPI, stopInOutage, badRecord}
 	for name, c := range map[string]struct {
@@ -45,6 +52,18 @@ func TestRepeatOf(t *testing.T) {
 		"the cells that test a retry": {
 			[]CellResult{lossIn(cutInsert, cause.CommitsPastFailure, "ledger")}, planned,
 			Repeat{Only: []string{"DB/before/cut", "DB/before/outage", "DB/before/sigterm-in-outage", badRecord.Name()}, Forbid: []string{"blocked"}},
+		},
+		"a cell that waits for a call, beside one that depends on timing": {
+			[]CellResult{lossIn(afterFetch(cell.Kill), cause.CommitsEarly, "ledger"), lossIn(cutInsert, cause.CommitsEarly, "ledger")}, planned,
+			Repeat{Only: []string{"fetch/after/kill/first", "DB/before/cut"}},
+		},
+		"all cells, if each depends on timing": {
+			[]CellResult{lossIn(afterFetch(cell.Kill), cause.CommitsEarly, "ledger"), lossIn(afterFetch(cell.Pause), cause.CommitsEarly, "ledger")}, planned,
+			Repeat{Only: []string{"fetch/after/kill/first", "fetch/after/pause/first"}},
+		},
+		"no cell that a second run has not confirmed": {
+			[]CellResult{onlyOnce(lossIn(cutInsert, cause.CommitsEarly, "ledger")), lossIn(outageOfDB, cause.CommitsEarly, "ledger")}, planned,
+			Repeat{Only: []string{"DB/before/outage"}},
 		},
 		"a program without a cell for bad records": {
 			[]CellResult{lossIn(rejectedSend, cause.CommitsPastFailure, "invoices")}, planned[:5],

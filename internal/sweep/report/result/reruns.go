@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/fencepostmq/fencepost/internal/cell"
+	"github.com/fencepostmq/fencepost/internal/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge"
@@ -27,7 +28,7 @@ func (c *CellResult) NeedsRepeat() bool {
 
 // IsConfirmed reports whether a cell breaks, and another run would not tell more.
 func (c *CellResult) IsConfirmed() bool {
-	if !c.Breaks {
+	if !c.Breaks || c.mayTurnOutKnown() {
 		return false
 	}
 	brokeInSecondRun := c.BrokeAgain != nil && *c.BrokeAgain
@@ -92,6 +93,15 @@ func (c *CellResult) AddSecondRun(again CellResult) { c.BrokeAgain = new(again.B
 
 // KeepNotesOf adds the notes of a run that c replaces.
 func (c *CellResult) KeepNotesOf(first CellResult) { c.notes = slices.Concat(first.notes, c.notes) }
+
+// KeepProblemsOf adds what fails a run that c replaces, or leaves it undecided, unless c has a bug of its own to report.
+func (c *CellResult) KeepProblemsOf(first CellResult) {
+	if c.Breaks {
+		return
+	}
+	c.Problems = slices.Concat(c.Problems, lists.Filter(first.Problems, func(p Problem) bool { return p.Breaks || p.IsOpen }))
+	c.rewriteReport()
+}
 
 // KeepFollowUpsOf lets c call for the same faults as a run that it replaces.
 func (c *CellResult) KeepFollowUpsOf(first CellResult) { c.followUps = first.followUps }

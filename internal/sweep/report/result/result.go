@@ -135,6 +135,8 @@ type Plan struct {
 	All       []trial.Trial // that the program has
 	ByDefault []trial.Trial // that run if no flag selects cells
 	Chosen    []trial.Trial // for this sweep
+	Selected  []trial.Trial // for this sweep and the other shards
+	IsShard   bool
 }
 
 // SetCoverage sets Kinds, Untested and Remedies. It returns the empty topics that only count as not tried.
