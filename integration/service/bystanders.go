@@ -14,6 +14,7 @@ import (
 func init() {
 	designs["status-row"] = func() { handleOrderRecords(countSinceStart()) }
 	designs["by-offset"] = func() { handleOrderRecords(storeByOffset) }
+	designs["last-order"] = func() { handleOrderRecords(keepLastOrder) }
 	designs["intake"] = func() { handleOrderRecords(fillOutbox) }
 	designs["receipts"] = withDatabase(sendReceipts)
 	designs["passes-on"] = passOn
@@ -33,6 +34,13 @@ func handleOrderRecords(handle func(order, *kgo.Record) error) {
 		}
 		return nil
 	})
+}
+
+// keepLastOrder books each order once. A second table has the id of each customer's last order, which depends on the order of the partitions.
+// It has the tables of schema.sql.
+func keepLastOrder(o order, _ *kgo.Record) error {
+	const upsert = "INSERT INTO latest (customer, order_id) VALUES ($1, $2) ON CONFLICT (customer) DO UPDATE SET order_id = $2"
+	return once(o, addRow(o), statement{upsert, o.Customer, o.ID})
 }
 
 func insertSale(o order) statement {

@@ -118,3 +118,15 @@ func wantAdviceFor(t *testing.T, r result.Result, sink, process, advice string) 
 		t.Errorf("no bug in %s: %+v", sink, r.Cells)
 	}
 }
+
+func lastOrderFlags(t *testing.T) []string {
+	return []string{"--input=orders=" + ordersFile(t), "--input-key=id", withTables(t, "schema.sql")}
+}
+
+// The sweep falls back to one partition, and partition-error exists only with two.
+func TestTwoPartitionsBesideVaryingTable(t *testing.T) {
+	t.Parallel()
+	command := service(t, "last-order", "")
+	r := sweepCommand(t, nil, append(lastOrderFlags(t), "--only=partition-error"), command)
+	wantCells(t, r, 1, cell.ExactlyOnce)
+}

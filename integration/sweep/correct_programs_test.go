@@ -137,6 +137,9 @@ var correctPrograms = []struct {
 	{"by-offset", tier.Full, "the key of its rows is their partition and offset, which a bad record shifts", func(t *testing.T) {
 		sweepWhole(t, "by-offset", bookings(t), withTables(t, "bystanders.sql"), "--topic=orders:2")
 	}},
+	{"last-order", tier.Full, "one of its tables varies with two partitions, so only some cells get two", func(t *testing.T) {
+		sweepWhole(t, "last-order", lastOrderFlags(t)...)
+	}},
 	{"receipts", tier.Full, "its relay sends an equal record again if it could not mark the row as sent", func(t *testing.T) {
 		wantWholePass(t, sweepProcesses(t, []string{"intake", "receipts"}))
 	}},

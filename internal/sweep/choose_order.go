@@ -30,17 +30,17 @@ const (
 
 // calibrateInOrder runs the program without faults. order is nil for side by side.
 func (s *session) calibrateInOrder(ctx context.Context, order *spec.Order) (*baseline.Baseline, error) {
-	return s.calibrateLayout(ctx, order, s.partitions.count)
+	return s.calibrateWith(ctx, s.layout(order, s.partitions.count))
 }
 
-// calibrateLayout is calibrateInOrder with a number of partitions, see spec.Spec.Partitions.
-func (s *session) calibrateLayout(ctx context.Context, order *spec.Order, partitions int32) (*baseline.Baseline, error) {
+// layout returns the program with an order of its input, and with a number for spec.Spec.Partitions.
+func (s *session) layout(order *spec.Order, partitions int32) *spec.Spec {
 	program := *s.spec
 	program.Partitions = partitions
 	if order == nil {
-		return s.calibrateWith(ctx, &program)
+		return &program
 	}
-	return s.calibrateWith(ctx, program.InOrder(*order))
+	return program.InOrder(*order)
 }
 
 // chooseOrder gets the result of the runs without faults, and plays them again if another order of the input may give a better one.

@@ -3,9 +3,11 @@ package sweep
 import (
 	"context"
 	"errors"
+	"slices"
 	"sync/atomic"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
+	"github.com/fencepostmq/fencepost/internal/sweep/compare/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
@@ -27,7 +29,8 @@ type partitionChoice struct {
 	isFinal bool
 	whyOne  string // what was wrong with two partitions, if one is chosen
 
-	two *baseline.Baseline // see baseline.ChosenPartitions.Two
+	two     *baseline.Baseline // see baseline.ChosenPartitions.Two
+	varying string             // the sink about which the runs with two have disagreed, until baselineWithTwo has left it out
 
 	// These say what any run without faults has shown.
 	hasChosen, hasSetback atomic.Bool
@@ -89,6 +92,7 @@ func (s *session) choosePartitions(ctx context.Context) (*baseline.Baseline, err
 		if errTwo == nil && two.Partitions.Misfit == "" && two.Program == spec.Service {
 			s.partitions.two = two
 		}
+		s.partitions.varying, _ = baseline.VaryingSink(errTwo)
 		return one, nil
 	}
 
@@ -102,6 +106,30 @@ func (s *session) choosePartitions(ctx context.Context) (*baseline.Baseline, err
 	}
 	s.partitions.isFinal = true
 	return two, nil
+}
+
+// maxVarying is the number of outputs that baselineWithTwo leaves out. Each costs the runs without faults once more.
+const maxVarying = 2
+
+// baselineWithTwo returns baseline.ChosenPartitions.Two for the final baseline. If the runs with two partitions have disagreed about an output,
+// it plays them again without that. A quick sweep has no time for this.
+func (s *session) baselineWithTwo(one *baseline.Baseline) *baseline.Baseline {
+	choice := &s.partitions
+	if one.Program != spec.Service || s.options.Quick {
+		return choice.two
+	}
+	program := *s.layout(s.feeding.order, severalPartitions)
+	for choice.varying != "" && len(program.Ignore) < maxVarying && !s.hasEnded(s.ctx) {
+		s.notice("running the program without faults again for the cells that need two partitions, and leaving out " + phrase.PlaceName(choice.varying))
+		program.Ignore = append(slices.Clip(program.Ignore), phrase.IgnorePattern(phrase.UserName(choice.varying)))
+		two, err := s.calibrateWith(s.ctx, new(program))
+		if err == nil && two.Partitions.Misfit == "" {
+			choice.two = two
+		}
+		choice.varying, _ = baseline.VaryingSink(err)
+	}
+	choice.varying = ""
+	return choice.two
 }
 
 func (s *session) hasEnded(ctx context.Context) bool {

@@ -80,7 +80,9 @@ func (s *session) playCells(b *baseline.Baseline, trials []trial.Trial, earlier 
 	}
 	config.InOrder = func(ctx context.Context, b *baseline.Baseline) (*baseline.Baseline, error) {
 		s.notice(againInOrder)
-		return s.calibrateLayout(ctx, b.OrderWithSameCells(), b.Spec.Partitions)
+		program := s.layout(b.OrderWithSameCells(), b.Spec.Partitions)
+		program.Ignore = b.Spec.Ignore
+		return s.calibrateWith(ctx, program)
 	}
 	cells := schedule.New(s.ctx, config)
 	defer cells.Stop() // no cell needs the runs that still go on

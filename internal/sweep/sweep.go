@@ -187,7 +187,7 @@ func (s *session) sweep(began time.Time, earlier *result.Result, topics *result.
 	if err != nil {
 		return err
 	}
-	b.Partitions.Two = s.partitions.two
+	b.Partitions.Two = s.baselineWithTwo(b)
 	s.describe(b, r)
 	trials, left, err := o.planCells(b, r)
 	left = append(left, s.partitions.untried(b)...)

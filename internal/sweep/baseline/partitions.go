@@ -27,7 +27,7 @@ type ChosenPartitions struct {
 	IsLopsided bool
 
 	// Two is the baseline with two partitions, if the sweep has chosen one only because more can be compared then. Otherwise it is nil.
-	// It serves the cells that need two.
+	// It serves the cells that need two, and lacks the outputs that vary with two.
 	Two *Baseline
 
 	// unordered has the fields that are not compared, perhaps because the partitions have raced, by sink.

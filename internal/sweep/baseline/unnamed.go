@@ -52,6 +52,12 @@ type varyingSink struct {
 
 func (e varyingSink) Unwrap() error { return e.error }
 
+// VaryingSink returns the sink about which the runs without faults have disagreed, if that is the error.
+func VaryingSink(err error) (sink string, ok bool) {
+	e, ok := errors.AsType[varyingSink](err)
+	return e.sink, ok
+}
+
 // A seeing returns a recording with the outputs that a baseline is to have.
 type seeing func(*recording.Recording) *recording.Recording
 

@@ -176,7 +176,7 @@ func (p *Player) config(at Setting) *stage.Config {
 		NoteRecords: s.NoteRecords,
 		KeepsActs:   len(s.Inputs) > 0 || s.RequestFile != nil || len(s.Processes) > 0,
 		Setup:       s.Setup, Teardown: s.Teardown, Effects: s.Effects, Disturb: s.Disturb, Signal: s.Signal, Templates: s.TemplateFiles, NumbersInstances: s.Instances > 0,
-		Input: s.Input, Aggregates: s.AggregateNames(),
+		Input: s.Input, Aggregates: s.AggregateNames(), Ignore: s.Ignore,
 		Servers: s.Servers, Polls: at.Baseline.Polls(), OtherIDs: t.OtherIDs, Background: s.Background,
 		IsUnnamed: s.IsUnnamed, IsApart: func(sink string) bool { return s.IsUnnamed(sink) && at.Baseline.Unnamed.KeepsApart(sink) },
 		SharesTopic: !p.isSingle(), Startup: at.Baseline.Pace.Startup, Timeout: p.clock.limit, Stdout: at.Stdout, Stderr: at.Stderr,

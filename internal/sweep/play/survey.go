@@ -227,6 +227,7 @@ func (p *Player) survey() {
 	}
 	s, v := p.Stage, p.Rec.Survey
 	v.Seed, v.Workload, v.Criteria, v.Ordered, v.Attached = p.broker.Seed(), launch.Workload(p.broker), s.Kafka.Server.Journal.Criteria(), s.Kafka.Server.Config.Ordered, s.Kafka.Server.UsedByTests.Load()
+	v.Criteria.Ignore = append(slices.Clip(v.Criteria.Ignore), p.Spec.Ignore...)
 	v.Pace, v.OtherServers, v.Unserved, v.Tables = p.meter.pace, p.meter.otherServers(), s.Kafka.Server.Wire.Unserved(), s.Outputs.Tables()
 	v.Pace.Stubborn = slices.ContainsFunc(s.Reader.Lives(), func(l lifecycle.Life) bool { return l.Stubborn })
 	v.Usage = s.Measure()

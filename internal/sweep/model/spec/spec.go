@@ -39,6 +39,7 @@ type Spec struct {
 	Background      *compare.Background    // nil until the program has been watched for one
 	Topics          []string               // that each run creates
 	Partitions      int32                  // of the topics to which the user gives no number; 0 for the broker's default
+	Ignore          []string               // that the sweep adds to the user's --ignore
 	RequestFile     *RequestFile           // or nil
 	Input           *Input
 	Units           *compare.Index // the words of the input, or of the requests

@@ -48,7 +48,7 @@ func (r *Reader) PlainName(topic string) string {
 }
 
 func (r *Reader) ignores(name string) bool {
-	patterns := r.kafka.Server.Journal.Criteria().Ignore
+	patterns := slices.Concat(r.kafka.Server.Journal.Criteria().Ignore, r.config.Ignore)
 	return verdict.Ignores(patterns, name) || verdict.Ignores(patterns, r.PlainName(name))
 }
 

@@ -47,6 +47,7 @@ type Config struct {
 
 	Input      *spec.Input
 	Aggregates []string // the user's names of the sinks that hold updates
+	Ignore     []string // see spec.Spec
 	Servers    []*dependency.Server
 	Polls      map[string][]string // by dependency, the shapes of calls that are no work
 	Background *compare.Background // may be nil
