@@ -10,6 +10,13 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
+// resultWith returns a sweep whose only cell breaks.
+func resultWith(p result.Problem) *result.Result {
+	p.Breaks = true
+	cells := []result.CellResult{{Cell: cell.Cell{API: "produce"}, Problems: []result.Problem{p}}}
+	return &result.Result{Cells: cells, Findings: result.FindingsOf(cells)}
+}
+
 // TestRepeatApplication checks that a sweep repeats the cell of an application, also if only the verdict breaks it.
 func TestRepeatApplication(t *testing.T) {
 	for name, args := range map[string][]string{
@@ -18,9 +25,9 @@ func TestRepeatApplication(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			f, flags := parseSweepFlags(t, args...)
-			cell := &result.CellResult{Cell: cell.Cell{API: "produce"}, Problems: []result.Problem{{Problem: judge.Problem{Verdict: "missing"}}}}
-			got := f.repeatCommand(flags, f.program.Command, &result.Result{Cells: []result.CellResult{*cell}}, &result.Finding{Cells: []string{cell.Name()}})
-			if diff := cmp.Diff(slices.Concat([]string{"fencepost", "sweep", "--only", cell.Name()}, args), got); diff != "" {
+			r := resultWith(result.Problem{Problem: judge.Problem{Verdict: "missing"}})
+			got := f.repeatCommand(flags, f.program.Command, r, &r.Findings[0])
+			if diff := cmp.Diff(slices.Concat([]string{"fencepost", "sweep", "--only", r.Cells[0].Name()}, args), got); diff != "" {
 				t.Errorf("(-want +got)\n%s", diff)
 			}
 		})
@@ -30,10 +37,9 @@ func TestRepeatApplication(t *testing.T) {
 // A producer with heartbeats has another number of records in each run.
 func TestRepeatUndecidedCount(t *testing.T) {
 	f, flags := parseSweepFlags(t, "--", "./producer")
-	problem := result.Problem{Problem: judge.Problem{Verdict: "wrong_count"}, IsOpen: true}
-	c := &result.CellResult{Cell: cell.Cell{API: "produce"}, Problems: []result.Problem{problem}}
-	got := f.repeatCommand(flags, f.program.Command, &result.Result{Cells: []result.CellResult{*c}}, &result.Finding{Problem: problem, Cells: []string{c.Name()}})
-	if diff := cmp.Diff([]string{"fencepost", "sweep", "--only", c.Name(), "--", "./producer"}, got); diff != "" {
+	r := resultWith(result.Problem{Problem: judge.Problem{Verdict: "wrong_count"}, IsOpen: true})
+	got := f.repeatCommand(flags, f.program.Command, r, &r.Findings[0])
+	if diff := cmp.Diff([]string{"fencepost", "sweep", "--only", r.Cells[0].Name(), "--", "./producer"}, got); diff != "" {
 		t.Errorf("(-want +got)\n%s", diff)
 	}
 }

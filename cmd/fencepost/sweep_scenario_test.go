@@ -10,7 +10,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/program/process"
@@ -116,8 +115,8 @@ func TestScenarioWithFlags(t *testing.T) {
 	}
 	t.Run("the command that repeats a cell reads the section", func(t *testing.T) {
 		f, flags := parseSweep(t, "expect: at-least-once")
-		cell := &result.CellResult{Cell: cell.Cell{API: "produce"}, Problems: []result.Problem{{Problem: judge.Problem{Verdict: "missing"}}}}
-		words := f.repeatCommand(flags, f.program.Command, &result.Result{Cells: []result.CellResult{*cell}}, &result.Finding{Cells: []string{cell.Name()}})
+		r := resultWith(result.Problem{Problem: judge.Problem{Verdict: "missing"}})
+		words := f.repeatCommand(flags, f.program.Command, r, &r.Findings[0])
 		if words[1] != "sweep" || !slices.Contains(words, "s.yaml") {
 			t.Errorf("got %q", words)
 		}

@@ -18,7 +18,7 @@ var knownBugs = strings.Fields(`
 	only-bad only-counts only-when-full output-outside overwrites own-keys pays-in-parts pool random-keys reads reads-aborted reads-by-id reads-on rejects-retries
 	repeats repeats-all repeats-transaction resends resets-status retries-bad-record retries-commit retries-from-memory retries-later retries-without-amount
 	sends-first sets-early-aside side-by-side skips-after-restart skips-failures skips-the-rest skips-without-token stale-lock stalls stays-broken stops-at-bad-event
-	stores-first swallows-503 swallows-errors temporary-slot timers-in-memory transacts two-statements two-transactions waits-for-order writes-in-cells`)
+	stores-first swallows-503 swallows-errors temporary-slot timers-in-memory transacts two-statements two-transactions varies waits-for-order writes-in-cells`)
 
 // checkBugs returns an error for a misspelled bug, with which a test would run the correct program. Commas separate several bugs.
 func checkBugs(list string) error {

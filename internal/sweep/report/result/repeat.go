@@ -6,6 +6,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/faults"
+	"github.com/fencepostmq/fencepost/internal/sweep/judge/cause"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/note"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
@@ -47,11 +48,16 @@ func (r *Result) RepeatOf(f *Finding) Repeat {
 // withoutOtherBugs returns a finding without the cells that also show another bug, as far as other cells show the same damage.
 // Those would still break after the finding is fixed.
 func (r *Result) withoutOtherBugs(f *Finding) *Finding {
-	isOwn := func(s cellProblem) bool { return !r.hasOtherBug(f, s.cell.Cell) }
+	isOwn := func(s cellProblem) bool { return !r.hasOtherBug(f, s.cell.Cell) && !s.mayHideOtherBug() }
 	own := lists.Filter(f.members, isOwn)
 	return &Finding{members: lists.Filter(f.members, func(s cellProblem) bool {
 		return isOwn(s) || !slices.ContainsFunc(own, s.hasDamageOf)
 	})}
+}
+
+// mayHideOtherBug reports whether a consumer began late after a restart. It then skips the records that another bug would repeat.
+func (s cellProblem) mayHideOtherBug() bool {
+	return s.Mistake == cause.BeginsLate && s.cell.Fault != faults.FaultBacklog
 }
 
 func (s cellProblem) hasDamageOf(other cellProblem) bool {
