@@ -21,28 +21,38 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-const (
-	insertAlways = `insert into ledger values ($1, $2)`
-	insertOnce   = `insert into ledger select $1::text, $2::int where not exists (select 1 from ledger where order_id = $1)`
+// A ledger has the statements that create the table and add a row.
+type ledger struct{ create, insert string }
+
+var (
+	withoutKey = ledger{
+		create: `create table if not exists ledger (order_id text, cents integer)`,
+		insert: `insert into ledger values ($1, $2)`,
+	}
+	// A query for the row can't replace the key: during a rebalance, two instances may both find none.
+	withKey = ledger{
+		create: `create table if not exists ledger (order_id text primary key, cents integer)`,
+		insert: `insert into ledger values ($1, $2) on conflict (order_id) do nothing`,
+	}
 )
 
 func main() {
 	wrong := flag.Bool("wrong", false, "write a row even if the order has one")
 	flag.Parse()
-	insert := insertOnce
+	table := withKey
 	if *wrong {
-		insert = insertAlways
+		table = withoutKey
 	}
-	log.Fatal(run(context.Background(), insert))
+	log.Fatal(run(context.Background(), table))
 }
 
-func run(ctx context.Context, insert string) error {
+func run(ctx context.Context, table ledger) error {
 	db, err := sql.Open("postgres", os.Getenv("DATABASE_URL"))
 	if err != nil {
 		return err
 	}
 	defer db.Close()
-	if _, err := db.ExecContext(ctx, `create table if not exists ledger (order_id text, cents integer)`); err != nil {
+	if _, err := db.ExecContext(ctx, table.create); err != nil {
 		return err
 	}
 	session, err := kgo.NewGroupTransactSession(
@@ -64,7 +74,7 @@ func run(ctx context.Context, insert string) error {
 		if err := session.Begin(); err != nil {
 			return err
 		}
-		billErr := bill(ctx, db, insert, session, fetches.Records())
+		billErr := bill(ctx, db, table.insert, session, fetches.Records())
 		_, err := session.End(ctx, billErr == nil)
 		if err := errors.Join(billErr, err); err != nil {
 			return err
