@@ -10,8 +10,8 @@ import (
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
 
-// TestOutputsByPoll has a correct service whose outputs depend on the pace of its input.
-func TestOutputsByPoll(t *testing.T) {
+// TestDiffersWithoutFault has a correct service whose outputs change with the restart that a cell needs, and not with its fault.
+func TestDiffersWithoutFault(t *testing.T) {
 	tier.Need(t, tier.Full)
 	t.Parallel()
 	r := sweepService(t, nil, "announces", "", "--topic=orders:1", "--only=loading")
