@@ -75,8 +75,12 @@ func testRightApplicationsWithTwoRequests(t *testing.T, server sqlServer) {
 				sweeps = repeats(server, 5)
 			}
 			t.Parallel()
+			only := []string{"--only", "slow-commit"}
+			if cells > 1 {
+				only = append(only, "--only", "lost-update")
+			}
 			for range sweeps {
-				r := sweepOverlaps(t, server, design, "", "--only", "slow-commit", "--only", "lost-update")
+				r := sweepOverlaps(t, server, design, "", only...)
 				wantExactlyOnce(t, r)
 				_, lostUpdate := faults.TextsOf(cell.Cell{Fault: trial.LostUpdate})
 				if len(r.Cells) != cells || hasUntried(r, lostUpdate) != (cells == 1) {

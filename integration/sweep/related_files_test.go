@@ -143,15 +143,12 @@ func TestRelatedPatterns(t *testing.T) {
 	}{
 		{"order-view", "drops-early-payment", "@1", []string{update + ", payment = $2"}},
 		{"order-view", "drops-early-payment", "@orders-2", []string{insert}},
-		{"order-view", "drops-early-payment", "@other", nil},
 		{"saga", "", "@1", []string{update + " WHERE id = $1 AND status = ?"}},
 		{"saga", "", "@orders-2", []string{insert, update + " WHERE id = $1 AND status = ? AND cents"}},
-		{"saga", "", "@other", nil},
 	} {
 		t.Run(c.design+c.at, func(t *testing.T) {
 			t.Parallel()
-			// The second pattern keeps the list from being empty.
-			r := sweepRelated(t, c.design, c.bug, append(ordersAndPayments(t), "--list", "--only=DATABASE_URL/before/cut"+c.at, "--only=garbage")...)
+			r := sweepRelated(t, c.design, c.bug, append(ordersAndPayments(t), "--list", "--only=DATABASE_URL/before/cut"+c.at)...)
 			var calls []string
 			for _, listed := range r.Listed {
 				if listed.Call != "" {
@@ -160,6 +157,23 @@ func TestRelatedPatterns(t *testing.T) {
 			}
 			if !r.InOrder || !slices.EqualFunc(calls, c.calls, strings.HasPrefix) {
 				t.Errorf("in order is %v, with the calls %q; want true, with %q", r.InOrder, calls, c.calls)
+			}
+		})
+	}
+}
+
+// TestRelatedPatternWithoutCell has files that the sweep feeds in order. Their cells are named after records, so @other selects none.
+func TestRelatedPatternWithoutCell(t *testing.T) {
+	tier.Need(t, tier.Full)
+	t.Parallel()
+	const pattern = "DATABASE_URL/before/cut@other"
+	for design, bug := range map[string]string{"order-view": "drops-early-payment", "saga": ""} {
+		t.Run(design, func(t *testing.T) {
+			t.Parallel()
+			flags := append(ordersAndPayments(t), withTables(t, "related.sql"), "--only="+pattern, "--only=garbage")
+			code, r, _ := sweepWithReports(t, nil, append(flags, service(t, design, bug)...)...)
+			if code != 2 || !strings.Contains(r.Error, "--only "+pattern) {
+				t.Errorf("exit code %d, with the error %q", code, r.Error)
 			}
 		})
 	}
