@@ -227,6 +227,7 @@ func (o *Options) conclude(r *result.Result, b *baseline.Baseline, chosen []tria
 	}
 	left = append(left, r.SetCoverage(b, plan, topics)...)
 	r.DoubtUnreached(b, plan)
-	r.AddNotes(o.policy(b.Spec, earlier), blindSpots(b, plan.All)...)
-	r.Conclude(b, plan.All, left, o.policy(b.Spec, earlier))
+	policy := o.policy(b.Spec, earlier)
+	r.AddNotes(policy, blindSpots(b, plan.All)...)
+	r.Conclude(b, plan.All, left, policy)
 }

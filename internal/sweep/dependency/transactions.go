@@ -68,7 +68,8 @@ func MergeRuns(runs ...[]Point) (all []Point) {
 			call := p.callKey()
 			seen[call]++
 			id := identity{call, seen[call]}
-			if runsWith[id]++; runsWith[id] > 1 {
+			runsWith[id]++
+			if runsWith[id] > 1 {
 				continue
 			}
 			if p.Txn != nil && slices.ContainsFunc(points, p.isTwinOf) {

@@ -122,7 +122,8 @@ func ownTrait(t *dependency.Transaction, rivals []*dependency.Transaction, trait
 
 // Numbered counts a name in seen, and adds the count from the second time on.
 func Numbered(name string, seen map[string]int) string {
-	if seen[name]++; seen[name] > 1 {
+	seen[name]++
+	if seen[name] > 1 {
 		return fmt.Sprint(name, "-", seen[name])
 	}
 	return name

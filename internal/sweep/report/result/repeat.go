@@ -45,8 +45,8 @@ func (r *Result) RepeatOf(f *Finding) Repeat {
 	return repeat
 }
 
-// withoutOtherBugs returns a finding without the cells that also show another bug, as far as other cells show the same damage.
-// Those would still break after the finding is fixed.
+// withoutOtherBugs removes the cells that also show another bug, because they would still break after the finding is fixed.
+// Such a cell stays if no other cell shows its damage.
 func (r *Result) withoutOtherBugs(f *Finding) *Finding {
 	isOwn := func(s cellProblem) bool { return !r.hasOtherBug(f, s.cell.Cell) && !s.mayHideOtherBug() }
 	own := lists.Filter(f.members, isOwn)
