@@ -104,7 +104,7 @@ func (r *Rule) describeAction() string {
 		Drop:       "drop the response and all later ones on the connection, which stays open",
 		Disconnect: "close the connection without a response: the client does not know that " + handled,
 		Error:      returnCode + " although " + handled,
-		Nack:       nackText + " although " + handled + ", unless an earlier attempt was appended",
+		Nack:       nackText + ", or REQUEST_TIMED_OUT with acks=1, although " + handled + ", unless an earlier attempt was appended",
 		Outage:     "close the connection without a response although " + handled + ", and " + r.describeOutage(),
 		Crash:      r.describeCrash() + ": the client does not know that " + handled,
 		Kill:       "kill the program and start it again: it does not know that " + handled,

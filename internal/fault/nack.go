@@ -78,10 +78,22 @@ func (in *Injector) nackAfter(req *wire.Request, resp kmsg.Response, f *firedRul
 			in.nacked.add(hashPlainRecords(b))
 		}
 	}
+	if !isAcksAll(req) {
+		// With acks=1, Kafka responds as soon as it has appended, so NOT_LEADER_OR_FOLLOWER means that the batch is not stored.
+		// librdkafka then sends it again even with retries=0. A timeout leaves the outcome open, as a lost response does, and
+		// does not fail the other requests of the connection.
+		f.code = kerr.RequestTimedOut.Code
+		return f.falseErrors(req, resp)
+	}
 	in.reelect(f)
 	resp = f.falseErrors(req, resp)
 	in.nameLeaders(req, resp)
 	return resp
+}
+
+func isAcksAll(req *wire.Request) bool {
+	produce, ok := req.Body.(*kmsg.ProduceRequest)
+	return ok && produce.Acks == wire.AcksAll
 }
 
 // forgetNacked forgets the records that a reply acknowledges, so that equal ones count as new. f is the rule that fires after it, or nil.

@@ -78,7 +78,7 @@ const (
 	// Hide lets the client's next Metadata response lack the topic of a Produce request, and provokes that Metadata request.
 	Hide
 	// Nack returns NOT_LEADER_OR_FOLLOWER for a batch, and names the same broker as the new leader. With After, it applies only
-	// to a batch that the broker has stored for the first time.
+	// to a batch that the broker has stored for the first time, and returns REQUEST_TIMED_OUT if the request has acks=1.
 	Nack
 )
 
