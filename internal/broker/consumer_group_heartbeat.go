@@ -4,6 +4,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/broker/config"
 	"github.com/fencepostmq/fencepost/internal/broker/group"
 	"github.com/fencepostmq/fencepost/internal/wire"
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -22,13 +23,17 @@ import (
 // a regular expression.
 //
 // Differences from Apache Kafka:
-//   - These two configs may have any positive value, so that tests can be quick.
+//   - These two configs may have any positive value unless a broker config bounds them, so that tests can be quick.
 //   - The assignors ignore racks.
 //   - New topics that match a regular expression are found with the next heartbeat.
 //   - If the partitions do not divide evenly, the oldest members get one more.
 
 func (b *Broker) consumerGroupHeartbeat(req *wire.Request, r *kmsg.ConsumerGroupHeartbeatRequest) kmsg.Response {
 	resp := r.ResponseKind().(*kmsg.ConsumerGroupHeartbeatResponse)
+	if !b.options.Configs.HasGroupProtocol("consumer") {
+		resp.ErrorCode = kerr.UnsupportedVersion.Code
+		return resp
+	}
 	settings := b.groupSettings(r.Group)
 	member, err := b.groups.ConsumerHeartbeat(group.ConsumerHeartbeatRequest{
 		Group: r.Group, MemberID: r.MemberID, Epoch: r.MemberEpoch, InstanceID: r.InstanceID, RackID: r.RackID,

@@ -34,7 +34,7 @@ func (b *Broker) describeCluster(c *wire.Conn, r *kmsg.DescribeClusterRequest) k
 			continue
 		}
 		node, at := kmsg.NewDescribeClusterResponseBroker(), c.AddressOf(id)
-		node.NodeID, node.Host, node.Port, node.IsFenced = id, at.Host, at.Port, !alive.Has(id)
+		node.NodeID, node.Host, node.Port, node.Rack, node.IsFenced = id, at.Host, at.Port, b.rack, !alive.Has(id)
 		resp.Brokers = append(resp.Brokers, node)
 	}
 	return resp

@@ -35,7 +35,7 @@ import (
 //   - An unknown isolation level is INVALID_REQUEST, not UNKNOWN_SERVER_ERROR.
 
 // maxFetchBytes is the most bytes of records in a response: the default of Kafka's
-// fetch.max.bytes.
+// fetch.max.bytes. That config can only lower it.
 const maxFetchBytes = 55 << 20
 
 func (b *Broker) fetch(ctx context.Context, req *wire.Request, r *kmsg.FetchRequest) kmsg.Response {
@@ -91,7 +91,7 @@ func (f *fetchRead) complete() bool {
 func (f *fetchRead) minBytes() int { return min(int(f.request.MinBytes), f.maxBytes()) }
 
 // maxBytes is the most bytes of records in the response.
-func (f *fetchRead) maxBytes() int { return min(int(f.request.MaxBytes), maxFetchBytes) }
+func (f *fetchRead) maxBytes() int { return min(int(f.request.MaxBytes), f.brokerMax) }
 
 // partitions returns the partitions that are read.
 func (f *fetchRead) partitions() []*partition {

@@ -16,6 +16,7 @@ const maxRetained = 2
 type fetchRead struct {
 	node      int32 // that the client asked
 	request   *kmsg.FetchRequest
+	brokerMax int                                // the broker's fetch.max.bytes
 	targets   []fetchTarget                      // known partitions first
 	responses []kmsg.FetchResponseTopicPartition // one for each target
 	records   []log.Chunks                       // one for each known partition
@@ -29,7 +30,7 @@ type fetchRead struct {
 
 // read reads all partitions of a request once.
 func (b *Broker) read(node int32, r *kmsg.FetchRequest) *fetchRead {
-	f := &fetchRead{node: node, request: r, targets: b.fetchTargets(r)}
+	f := &fetchRead{node: node, request: r, brokerMax: b.fetchBytes, targets: b.fetchTargets(r), leaders: leaderEndpoints{rack: b.rack}}
 	f.responses = make([]kmsg.FetchResponseTopicPartition, len(f.targets))
 	f.records = make([]log.Chunks, 0, len(f.targets))
 	f.left = f.maxBytes()

@@ -49,7 +49,7 @@ func (b *Broker) metadata(c *wire.Conn, r *kmsg.MetadataRequest) kmsg.Response {
 	}
 	for _, id := range alive.IDs() {
 		node, at := kmsg.NewMetadataResponseBroker(), c.AddressOf(id)
-		node.NodeID, node.Host, node.Port = id, at.Host, at.Port
+		node.NodeID, node.Host, node.Port, node.Rack = id, at.Host, at.Port, b.rack
 		resp.Brokers = append(resp.Brokers, node)
 	}
 	resp.Topics = b.requestedTopics(r, alive)

@@ -100,7 +100,7 @@ func unreplicatedReply(r *kmsg.ProduceRequest, result *kmsg.ProduceResponse) wir
 
 // NameLeaders adds the leaders of the partitions that the client has to send elsewhere (KIP-951).
 func (b *Broker) NameLeaders(req *wire.Request, resp *kmsg.ProduceResponse) {
-	endpoints := leaderEndpoints{conn: req.Conn}
+	endpoints := leaderEndpoints{conn: req.Conn, rack: b.rack}
 	for i := range resp.Topics {
 		t := &resp.Topics[i]
 		for j := range t.Partitions {

@@ -36,7 +36,7 @@ func (b *Broker) newShareRequest(req *wire.Request, group, member *string, renew
 	if group == nil || member == nil || *member == "" || len(*member) > maxShareMemberID || len(*group) > maxShareGroupID {
 		return nil
 	}
-	return &shareRequest{b, req, share.Member{Group: *group, ID: *member, Node: nodeOf(req)}, b.shareSettings(*group), renews, leaderEndpoints{conn: req.Conn}}
+	return &shareRequest{b, req, share.Member{Group: *group, ID: *member, Node: nodeOf(req)}, b.shareSettings(*group), renews, leaderEndpoints{conn: req.Conn, rack: b.rack}}
 }
 
 func (b *Broker) shareSettings(id string) config.ShareSettings {

@@ -153,7 +153,7 @@ func (f *shareFetch) await(ctx context.Context, conn *wire.Conn, keys []share.Ke
 // acquire makes one pass over the partitions. It reports whether the response need not wait, and when the next lock ends.
 func (f *shareFetch) acquire(keys []share.Key) (complete bool, untilUnlocked time.Duration) {
 	pass := share.Fetch{
-		Member: f.member, Records: int(f.request.MaxRecords), Bytes: min(int(f.request.MaxBytes), maxFetchBytes), Exact: f.request.ShareAcquireMode == 1,
+		Member: f.member, Records: int(f.request.MaxRecords), Bytes: min(int(f.request.MaxBytes), f.b.fetchBytes), Exact: f.request.ShareAcquireMode == 1,
 		Settings: share.Settings{LockDuration: f.settings.LockDuration, DeliveryLimit: f.settings.DeliveryLimit, MaxLocks: f.settings.MaxLocks},
 	}
 	complete = len(keys) == 0 || pass.Records <= 0 || pass.Bytes <= 0

@@ -34,6 +34,10 @@ const (
 func (b *Broker) streamsGroupHeartbeat(req *wire.Request) kmsg.Response {
 	r := req.Body.(*kmsg.StreamsGroupHeartbeatRequest)
 	resp := r.ResponseKind().(*kmsg.StreamsGroupHeartbeatResponse)
+	if !b.options.Configs.HasGroupProtocol("streams") {
+		resp.ErrorCode = kerr.UnsupportedVersion.Code
+		return resp
+	}
 	if err := checkTopologyTopics(r.Topology); err != nil {
 		return streamsError(r, err)
 	}

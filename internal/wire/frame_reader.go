@@ -168,6 +168,8 @@ func (r *frameReader) readSize() (int, *failure) {
 		return 0, closeWith(ReasonUnexpectedTLS, "its first bytes are a TLS handshake")
 	case size > MaxFrame:
 		return 0, closeWith(ReasonFrameTooLarge, "invalid frame size %d: at most %d bytes are allowed", size, MaxFrame)
+	case int(size) > r.server.Limits.MaxRequest:
+		return 0, closeWith(ReasonFrameTooLarge, "invalid frame size %d: socket.request.max.bytes is %d", size, r.server.Limits.MaxRequest)
 	}
 	if head, err = r.br.Peek(lengthBytes + 2); err != nil {
 		return 0, r.failure(len(head), err)

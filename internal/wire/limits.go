@@ -14,6 +14,9 @@ type Limits struct {
 	MaxConnections int
 	// IdleTimeout is how long a connection may be idle; 0 for no limit.
 	IdleTimeout time.Duration
+	// MaxRequest is the largest request in bytes (socket.request.max.bytes). A larger one closes its connection. It can only
+	// lower MaxFrame and MaxSmallFrame.
+	MaxRequest int
 }
 
 // Default limits.
@@ -24,7 +27,7 @@ const (
 
 // DefaultLimits returns the limits of a new Server.
 func DefaultLimits() Limits {
-	return Limits{MaxConnections: DefaultMaxConnections, IdleTimeout: DefaultIdleTimeout}
+	return Limits{MaxConnections: DefaultMaxConnections, IdleTimeout: DefaultIdleTimeout, MaxRequest: MaxFrame}
 }
 
 // Sizes of requests.

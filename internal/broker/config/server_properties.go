@@ -32,17 +32,32 @@ const initialDelayName = "group.initial.rebalance.delay.ms"
 // of two consumers that start together would get all partitions.
 const minInitialDelay = 100 * time.Millisecond
 
-// ofRealCluster matches the settings that only replicas, controllers, disks and threads need, so that no client can miss their effect.
+// ofRealCluster matches the settings that no client can miss. A pattern that ends with a dot also matches what Kafka adds in later
+// releases, so the names that it matches are saved in testdata.
 var ofRealCluster = texts.Regexp(`^(` + strings.Join([]string{
-	`[\w.]*(replication\.factor|\.min\.isr|threads[\w.]*|\.purgatory\.[\w.]+|\.(check|cleanup)\.interval\.ms)=`,
-	`(offsets\.topic|transaction\.state\.log|(group|share)\.coordinator|internal\.metadata)\.`,
-	`(controller|controlled\.shutdown|zookeeper|metadata|replica|replication|inter\.broker|broker|leader\.imbalance)\.`,
-	`(socket|queued|metrics|kafka\.metrics|unstable)\.`,
+	// Threads, buffers, timers and metrics.
+	`[\w.]*(threads[\w.]*|\.purgatory\.[\w.]+|\.(check|cleanup)\.interval\.ms)=`,
+	`(socket\.(connection|listen|receive|send)|queued|metrics|kafka\.metrics\.polling)\.`,
+	`server\.max\.startup\.time\.ms=`,
+	// How the coordinators store their state.
+	`[\w.]*(replication\.factor|\.min\.isr)=`,
+	`(offsets\.topic|transaction\.state\.log|share\.coordinator|group\.coordinator\.(append|cached))\.`,
+	// Controllers and replicas.
+	`(controller|controlled\.shutdown|zookeeper|(internal\.)?metadata|replication|inter\.broker|leader\.imbalance)\.`,
+	`(broker\.(heartbeat|session|id\.generation)|replica\.(fetch|high|lag|socket))\.`,
+	`(process\.roles|num\.replica\.fetchers|auto\.leader\.rebalance\.enable|control\.plane\.listener\.name)=`,
+	// Disks.
 	`log\.(dirs?=|(flush|index|roll|segment)\.|preallocate=|cleaner\.(enable=|dedupe\.|io\.))`,
-	`(process\.roles|num\.replica\.fetchers|auto\.leader\.rebalance\.enable|control\.plane\.listener\.name|fetch\.max\.bytes|server\.max\.startup\.time\.ms)=`,
-	// A Streams group begins at once, and the configs of a group have no bounds.
-	`group\.(streams\.initial\.rebalance\.delay\.ms=|(consumer|share|streams)\.(min|max)\.[\w.]+\.ms=)`,
-	`(delete\.topic\.enable|group\.share\.enable)=true$`,
+	// It bounds a group config that Fencepost rejects.
+	`group\.streams\.min\.task\.offset\.interval\.ms=`,
+
+	// These values ask for what Fencepost does anyway.
+	`(delete\.topic\.enable|group\.share\.enable|group\.coordinator\.new\.enable)=(?i:true)$`,
+	`unstable\.`, // turns on previews, such as share groups in Kafka 4.0
+	`group\.streams\.initial\.rebalance\.delay\.ms=0$`,
+	`(kafka\.metrics\.reporters|replica\.selector\.class)=$`,
+	// All brokers have the same rack, so this selector chooses the leader.
+	`replica\.selector\.class=org\.apache\.kafka\.common\.replica\.RackAwareReplicaSelector$`,
 }, "|") + `)`)
 
 // listenerNames are the settings that choose the addresses.

@@ -31,21 +31,28 @@ var leadingName = texts.Regexp(`^[\w.-]*`)
 // maxSetting is the length of the longest NAME=VALUE in bytes.
 const maxSetting = 32 << 10
 
-// connectionDefinitions are the configs of the server around the broker, and of Kafka's storage tool. The broker does not describe them.
-var connectionDefinitions = newTable("broker", []definition{
+// undescribedDefinitions are the configs with an effect that DescribeConfigs does not list. Most belong to the server around the broker.
+var undescribedDefinitions = newTable("broker", append(boundDefinitions(), []definition{
+	{name: "broker.rack", kind: text},
 	{name: "cluster.id", kind: text},
+	{name: "group.coordinator.rebalance.protocols", kind: list, check: checkGroupProtocol},
 	{name: "connections.max.idle.ms", kind: long},
 	{name: "connections.max.reauth.ms", kind: long, check: atLeast(0)},
 	{name: "max.connections", kind: integer, check: atLeast(1)},
 	{name: "sasl.enabled.mechanisms", kind: list},
 	{name: "super.users", kind: text, check: checkSuperusers},
 	{name: "allow.everyone.if.no.acl.found", kind: boolean},
-})
+}...))
+
+func checkGroupProtocol(name string) string {
+	return oneOf("classic", "consumer", "share", "streams")(strings.ToLower(name))
+}
 
 // effective has the names of the other configs that change what the broker does.
 var effective = strings.Fields(`
 	node.id auto.create.topics.enable num.partitions transaction.max.timeout.ms authorizer.class.name
 	group.min.session.timeout.ms group.max.session.timeout.ms
+	default.replication.factor fetch.max.bytes socket.request.max.bytes
 
 	log.retention.ms log.retention.minutes log.retention.hours log.retention.bytes
 	log.cleanup.policy log.cleaner.delete.retention.ms log.cleaner.max.compaction.lag.ms log.cleaner.min.compaction.lag.ms
@@ -66,7 +73,7 @@ func effectiveDefinition(name string) *definition {
 	if slices.Contains(effective, name) {
 		return definitions[kmsg.ConfigResourceTypeBroker].byName[name]
 	}
-	return connectionDefinitions.byName[name]
+	return undescribedDefinitions.byName[name]
 }
 
 func cutSetting(setting string) (name, value string, ok bool) {
@@ -179,6 +186,20 @@ func (s Static) Number(name string) int64 {
 		return toInt(value)
 	}
 	return toInt(effectiveDefinition(name).value)
+}
+
+// Rack returns the rack of all brokers, or nil.
+func (s Static) Rack() *string {
+	if rack := s["broker.rack"]; rack != "" {
+		return &rack
+	}
+	return nil
+}
+
+// HasGroupProtocol reports whether groups may use the protocol "consumer" or "streams".
+func (s Static) HasGroupProtocol(name string) bool {
+	enabled, isSet := s["group.coordinator.rebalance.protocols"]
+	return !isSet || slices.Contains(splitList(strings.ToLower(enabled)), name)
 }
 
 // Millis is Number for a time. A negative one is 0.
