@@ -31,8 +31,11 @@ func (b *Broker) AssignLeader(topic string, number, to int32) (err error) {
 	return err
 }
 
-// Reelect gives the leader of a partition a new epoch, so that a response can name it as the new leader (KIP-951). Only a producer
-// notices that: readers may keep the epoch that they know, and the batches in the log keep theirs.
+// Reelect gives the leader of a partition a new epoch, so that a Produce response can name it as the new leader (KIP-951).
+//
+// All other responses and the batches in the log keep the leader's first epoch. A consumer that sees a new epoch discards the records
+// that it has not returned yet, and fetches them again. The verdict cannot tell that from a seek, after which they are processed twice.
+// The producer takes later Metadata for stale, and keeps its leader. That only delays a retry for which franz-go awaits Metadata.
 func (b *Broker) Reelect(topic string, number int32) {
 	p := b.topicByName(topic).partition(number)
 	if p == nil {

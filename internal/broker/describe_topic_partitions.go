@@ -107,7 +107,7 @@ func (b *Broker) describeTopic(name string, first, limit int) (resp kmsg.Describ
 	for n := first; n < end; n++ {
 		p := kmsg.NewDescribeTopicPartitionsResponseTopicPartition()
 		lead := t.allPartitions()[n].lead.Load()
-		p.Partition, p.LeaderID, p.LeaderEpoch = int32(n), lead.Leader, lead.Epoch
+		p.Partition, p.LeaderID, p.LeaderEpoch = int32(n), lead.Leader, lead.FirstEpoch()
 		p.Replicas, p.ISR, p.OfflineReplicas = lead.Replicas, lead.ISR, lead.Offline(alive)
 		eligible, lastKnown := t.allPartitions()[n].eligibleReplicas(), cluster.Set(0)
 		if lead.Leader == cluster.NoLeader {

@@ -49,7 +49,7 @@ func (b *Broker) read(node int32, r *kmsg.FetchRequest) *fetchRead {
 			resp.ErrorCode = err.Code
 			f.failed = true
 			if lead := t.partition.lead.Load(); r.Version >= 16 && namesLeader(err.Code) {
-				resp.CurrentLeader.LeaderID, resp.CurrentLeader.LeaderEpoch = lead.Leader, lead.Epoch
+				resp.CurrentLeader.LeaderID, resp.CurrentLeader.LeaderEpoch = lead.Leader, lead.FirstEpoch()
 				f.leaders.add(lead.Leader)
 			}
 		}

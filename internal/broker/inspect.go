@@ -52,7 +52,7 @@ func (p *partition) inspect() PartitionSnapshot {
 	bounds := p.boundsLocked(lead.Leader)
 	s := PartitionSnapshot{
 		Partition: p.number, HighWatermark: bounds.high, LastStableOffset: bounds.stable, LogStartOffset: bounds.start,
-		Epoch: lead.Epoch, NumBytes: p.log.Size(), Leader: lead.Leader,
+		Epoch: lead.FirstEpoch(), NumBytes: p.log.Size(), Leader: lead.Leader,
 	}
 	if timestamp, _, ok := p.log.MaxTimestamp(); ok {
 		s.MaxTimestamp = timestamp

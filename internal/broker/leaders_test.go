@@ -118,6 +118,7 @@ func TestReelect(t *testing.T) {
 	b.SetAlive(3, false) // changes the replicas in sync, and not the leader
 	lead := b.topicByName("a").partition(0).lead.Load()
 	want(t, "leader, epoch and first epoch", []int32{lead.Leader, lead.Epoch, lead.FirstEpoch()}, []int32{1, 2, 0})
+	want(t, "epoch in Metadata", b.topicByName("a").metadata(b.living()).Partitions[0].LeaderEpoch, 0)
 	want(t, "epoch of the log", c[1].listOffset("a", 0, latestOffset).LeaderEpoch, 0)
 }
 

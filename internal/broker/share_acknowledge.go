@@ -107,7 +107,7 @@ func (s *shareRequest) currentLeader(k share.Key, code int16) (id, epoch int32) 
 	}
 	lead := p.lead.Load()
 	s.leaders.add(lead.Leader)
-	return lead.Leader, lead.Epoch
+	return lead.Leader, lead.FirstEpoch()
 }
 
 func (s *shareRequest) acknowledge(k share.Key, all []share.Acknowledgement) *apiError {

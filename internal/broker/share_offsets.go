@@ -54,7 +54,7 @@ func (b *Broker) describeShareTopic(id string, asked kmsg.DescribeShareGroupOffs
 		d := kmsg.DescribeShareGroupOffsetsResponseGroupTopicPartition{Partition: n, StartOffset: start, Lag: -1}
 		if p := t.partition(n); p != nil && start != share.NoOffset {
 			end := p.bounds().high
-			d.LeaderEpoch, d.Lag = p.lead.Load().Epoch, max(0, end-start-done)
+			d.LeaderEpoch, d.Lag = p.lead.Load().FirstEpoch(), max(0, end-start-done)
 		}
 		result.Partitions = append(result.Partitions, d)
 	}
