@@ -9,8 +9,10 @@ import io.github.fencepostmq.EmbeddedKafkaCondition;
 import io.github.fencepostmq.EmbeddedKafkaKraftBroker;
 import java.io.UncheckedIOException;
 import java.net.ServerSocket;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.KafkaException;
@@ -87,6 +89,30 @@ class WithoutContextTest {
   @Test
   void propertyThatIsNotServed() {
     assertThat(failuresOf(0, Unserved.class).get("Unserved")).contains("cannot serve offsets.retention.minutes");
+  }
+
+  /** The expected values are those of Spring's own broker, in Spring Kafka 4.2.1. */
+  @Test
+  void clusterLikeSprings() throws Exception {
+    var broker = new EmbeddedKafkaKraftBroker(2, 1, "orders").brokerProperty("broker.rack", "r1");
+    broker.afterPropertiesSet();
+    try (var admin = Admin.create(Map.of("bootstrap.servers", broker.getBrokersAsString())); var consumer = consumer(broker)) {
+      assertThat(admin.describeCluster().nodes().get()).map(node -> node.id() + " " + node.rack()).containsExactlyInAnyOrder("0 r1", "1 r1");
+
+      broker.addTopics("added");
+      consumer.partitionsFor("automatic");
+      admin.createTopics(List.of(new NewTopic("bare", -1, (short) -1))).all().get();
+      Map<String, Integer> replicas = new HashMap<>();
+      consumer.listTopics().forEach((name, partitions) -> replicas.put(name, partitions.getFirst().replicas().length));
+      assertThat(replicas).containsAllEntriesOf(Map.of("orders", 2, "added", 2, "automatic", 1, "bare", 1));
+
+      assertThat(broker.addTopicsWithResults("bare", "in valid").values()).hasSize(2).doesNotContainNull();
+      var twice = new NewTopic("twice", 1, (short) 1);
+      assertThatThrownBy(() -> broker.addTopics(twice, twice)).isInstanceOf(IllegalArgumentException.class);
+      assertThat(broker.getTopics()).containsExactly("orders", "added");
+    } finally {
+      broker.destroy();
+    }
   }
 
   @Test

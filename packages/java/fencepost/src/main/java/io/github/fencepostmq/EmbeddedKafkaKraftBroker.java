@@ -18,6 +18,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.AdminClient;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.consumer.Consumer;
@@ -110,8 +111,8 @@ public class EmbeddedKafkaKraftBroker implements EmbeddedKafkaBroker {
     }
     var started = new Fencepost(flags());
     try {
-      started.reset(Json.write(Map.of("topics", topics.stream().map(name -> Map.of("name", name, "partitions", partitions)).toList())));
-    } catch (IllegalArgumentException e) {
+      createFirstTopics(started);
+    } catch (IllegalArgumentException | KafkaException e) {
       started.close();
       throw e;
     }
@@ -120,9 +121,27 @@ public class EmbeddedKafkaKraftBroker implements EmbeddedKafkaBroker {
     publishAddress();
   }
 
+  /** As in Spring, these topics have a replica on each broker. An admin client is slow to start, so one broker does without it. */
+  private void createFirstTopics(Fencepost started) {
+    if (count == 1 || topics.isEmpty() || started.isOfSweep()) {
+      started.reset(Json.write(Map.of("topics", topics.stream().map(name -> Map.of("name", name, "partitions", partitions)).toList())));
+      return;
+    }
+    throwFirst(create(started, newTopics(topics.stream())));
+  }
+
+  /** Returns the properties with the defaults of Spring's broker. */
+  private Map<String, Object> allProperties() {
+    Map<String, Object> all = new LinkedHashMap<>(properties);
+    all.putIfAbsent("num.partitions", partitions);
+    all.putIfAbsent("default.replication.factor", 1);
+    all.putIfAbsent("node.id", all.getOrDefault("broker.id", 0));
+    return all;
+  }
+
   private String[] flags() {
-    List<String> flags = new ArrayList<>(List.of("--brokers=" + count, "--server-property=num.partitions=" + partitions));
-    properties.forEach((name, value) -> flags.add("--server-property=" + name + "=" + value));
+    List<String> flags = new ArrayList<>(List.of("--brokers=" + count));
+    allProperties().forEach((name, value) -> flags.add("--server-property=" + name + "=" + value));
     if (Arrays.stream(ports).anyMatch(port -> port != 0)) {
       flags.add("--server-property=port=" + Arrays.stream(ports).mapToObj(String::valueOf).collect(Collectors.joining(",")));
     }
@@ -185,20 +204,20 @@ public class EmbeddedKafkaKraftBroker implements EmbeddedKafkaBroker {
 
   /** Calls a function with an admin client, which it then closes. */
   public void doWithAdmin(java.util.function.Consumer<AdminClient> action) {
-    try (AdminClient admin = newAdmin()) {
+    try (AdminClient admin = newAdmin(fencepost())) {
       action.accept(admin);
     }
   }
 
   /** The same, with a result. */
   public <T> T doWithAdminFunction(Function<AdminClient, T> function) {
-    try (AdminClient admin = newAdmin()) {
+    try (AdminClient admin = newAdmin(fencepost())) {
       return function.apply(admin);
     }
   }
 
-  private AdminClient newAdmin() {
-    return AdminClient.create(Map.of("bootstrap.servers", getBrokersAsString()));
+  private static AdminClient newAdmin(Fencepost broker) {
+    return AdminClient.create(Map.of("bootstrap.servers", broker.bootstrapServers()));
   }
 
   @Override
@@ -219,27 +238,34 @@ public class EmbeddedKafkaKraftBroker implements EmbeddedKafkaBroker {
 
   @Override
   public Map<String, Exception> addTopicsWithResults(String... names) {
-    return create(Arrays.stream(names).distinct().map(name -> new NewTopic(name, partitions, (short) count)).toList());
+    return create(fencepost(), newTopics(Arrays.stream(names)));
   }
 
   @Override
   public Map<String, Exception> addTopicsWithResults(NewTopic... newTopics) {
+    Set<String> names = getTopics();
     for (NewTopic topic : newTopics) {
-      if (topics.contains(topic.name())) {
+      if (!names.add(topic.name())) {
         throw new IllegalArgumentException("topic " + topic.name() + " already exists");
       }
       if (topic.replicationFactor() > count) {
         throw new IllegalArgumentException("topic " + topic.name() + " has a replication factor above the count of brokers, " + count);
       }
     }
-    return create(List.of(newTopics));
+    return create(fencepost(), List.of(newTopics));
+  }
+
+  private List<NewTopic> newTopics(Stream<String> names) {
+    return names.distinct().map(name -> new NewTopic(name, partitions, (short) count)).toList();
   }
 
   /** Returns the error of each topic, or null for it. */
-  private Map<String, Exception> create(List<NewTopic> newTopics) {
+  private Map<String, Exception> create(Fencepost broker, List<NewTopic> newTopics) {
     Map<String, Exception> results = new LinkedHashMap<>();
-    doWithAdmin(admin -> admin.createTopics(newTopics).values().forEach((name, created) -> results.put(name, errorOf(created))));
-    topics.addAll(results.keySet());
+    try (AdminClient admin = newAdmin(broker)) {
+      admin.createTopics(newTopics).values().forEach((name, created) -> results.put(name, errorOf(created)));
+    }
+    results.keySet().stream().filter(name -> results.get(name) == null).forEach(topics::add);
     return results;
   }
 
