@@ -170,7 +170,8 @@ func Expect(guarantee string) Option {
 }
 
 // Ignore leaves the topics that match a pattern of path.Match out of the verdict, such as "*-changelog". A verdict that
-// asks for a topic by name still judges it. Ignore may be given more than once.
+// asks for a topic by name still judges it. A pattern such as "client=fixtures" leaves out the batches of clients with that id instead,
+// and RunSuite doesn't drop their acks. Ignore may be given more than once.
 func Ignore(pattern string) Option {
 	return func(c *server.Config) error {
 		c.Criteria.Ignore = append(slices.Clip(c.Criteria.Ignore), pattern)

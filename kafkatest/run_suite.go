@@ -1,6 +1,7 @@
 package kafkatest
 
 import (
+	"cmp"
 	"errors"
 	"flag"
 	"fmt"
@@ -9,15 +10,12 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/fault"
 	"github.com/fencepostmq/fencepost/internal/server"
+	"github.com/fencepostmq/fencepost/internal/suite"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 )
 
-// The exit codes of RunSuite are those of the command.
-const (
-	exitFailed    = 1
-	exitUsage     = 2
-	exitUndecided = 3
-)
+// exitUsage is the exit code of the command for an invalid option.
+const exitUsage = 2
 
 // RunSuite takes the place of m.Run in TestMain, and drops acknowledgements in all tests of the package:
 //
@@ -29,7 +27,7 @@ const (
 //
 // A duplicate, a loss or a doubt that the rules have caused fails the test whose broker has it. If the broker outlives its test, it
 // fails the run. What a test does on purpose fails nothing, unless the suite has the option [Strict].
-// A run of all tests is UNDECIDED if it has produced records and tested no retry.
+// A run of all tests is UNDECIDED if it has started no broker, or if it has produced records and tested no retry.
 //
 // A broker's own rule replaces those of the suite that could hit the same request. A sweep gets none. See also LeaveSuite.
 //
@@ -48,16 +46,7 @@ func runSuite(m interface{ Run() int }, options []Option) int {
 	}
 	defer watchTests(m)()
 	code := m.Run()
-	result := s.end(code != 0)
-	switch {
-	case code != 0:
-		return code
-	case result == verdict.ResultFailed:
-		return exitFailed
-	case result == verdict.ResultUndecided:
-		return exitUndecided
-	}
-	return 0
+	return cmp.Or(code, s.end(code != 0).ExitCode())
 }
 
 // LeaveSuite keeps the faults of RunSuite from the brokers that a test and its subtests start, and RunSuite does not judge them.
@@ -81,18 +70,16 @@ func LeaveSuite(t TB) {
 }
 
 // beginSuite also gives the suite to the brokers that are running.
-func beginSuite(options []Option) (*suite, error) {
+func beginSuite(options []Option) (*suiteRun, error) {
 	c, err := server.NewConfig(options)
 	if err != nil {
 		return nil, err
 	}
-	s := &suite{options: options, rules: c.Rules, result: verdict.ResultPassed, withoutRule: map[string]bool{}}
-	if !slices.ContainsFunc(c.Rules, func(r fault.Rule) bool { return !r.IsObserver() }) {
-		s.rules = append(s.rules, fault.DropAcks()...)
+	rules := c.Rules
+	if !slices.ContainsFunc(rules, func(r fault.Rule) bool { return !r.IsObserver() }) {
+		rules = append(rules, fault.DropAcks()...)
 	}
-	for _, rule := range s.rules {
-		s.tally.Record(fault.Status{Rule: rule, NearMiss: "no broker had it: do the tests use Fencepost, without rules of their own?"})
-	}
+	s := &suiteRun{Suite: suite.New(rules), options: options, rules: rules}
 	process.mu.Lock()
 	defer process.mu.Unlock()
 	if process.suite != nil {
@@ -108,7 +95,7 @@ func beginSuite(options []Option) (*suite, error) {
 }
 
 // end judges the brokers that are still open, prints the last lines, and returns the result of what has failed no test.
-func (s *suite) end(hasFailedTest bool) verdict.Result {
+func (s *suiteRun) end(hasFailedTest bool) suite.Ending {
 	process.mu.Lock()
 	process.suite = nil
 	open := slices.Clone(process.open)
@@ -117,39 +104,20 @@ func (s *suite) end(hasFailedTest bool) verdict.Result {
 		m.finishLeftOpen()
 	}
 
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	isWhole := !hasFailedTest && ranAllTests() // else a rule may be for a test that did not get so far
-	if !isWhole && !s.hadBroker {
-		return s.result
+	isWhole := !hasFailedTest && ranAllTests()
+	e := s.End(isWhole)
+	if !isWhole && !e.HadClient {
+		return e
 	}
-	if hasFailedTest && s.counts.Hits > 0 {
+	if hasFailedTest && e.Counts.Hits > 0 {
 		fmt.Fprintln(os.Stderr, "fencepost: the tests have run with the faults of RunSuite, so clients have retried. "+
 			"A client that has given up needs more retries, and a test that counts requests needs LeaveSuite")
 	}
-	j := judgement{result: verdict.ResultPassed}
-	if isWhole {
-		j.result = verdict.ResultUndecided
+	for _, remark := range e.Untested {
+		fmt.Fprintf(os.Stderr, "fencepost: %s\n", remark)
 	}
-	for _, j.text = range s.untestedLocked() {
-		fmt.Fprintf(os.Stderr, "fencepost: %s\n", j)
-		s.result = verdict.Worse(s.result, j.result)
-	}
-	s.counts.TestsWithoutRule = len(s.withoutRule)
-	fmt.Fprintf(os.Stderr, "fencepost: %s\n", s.counts)
-	return s.result
-}
-
-// untestedLocked returns the reasons why the run shows nothing about a rule.
-func (s *suite) untestedLocked() []string {
-	if s.hadBroker && !s.hasProduced {
-		return nil // the package only reads or administers
-	}
-	reasons := s.tally.Unfired()
-	if s.counts.HasTestedNoRetry() {
-		reasons = append(reasons, verdict.NoRetry)
-	}
-	return reasons
+	fmt.Fprintf(os.Stderr, "fencepost: %s\n", e.Summary)
+	return e
 }
 
 // wholeRun has the flags of go test that leave out tests, with the values that leave out none.

@@ -1,25 +1,26 @@
 package kafkatest
 
 import (
-	"context"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 
 	"github.com/fencepostmq/fencepost/internal/server"
+	"github.com/fencepostmq/fencepost/internal/suite"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 )
 
 // process has the suite of this process, and its brokers.
 var process = struct {
 	mu    sync.Mutex
-	suite *suite          // nil unless RunSuite runs
+	suite *suiteRun       // nil unless RunSuite runs
 	open  []*member       // also without a suite, because TestMain may start a broker before it calls RunSuite
 	left  map[string]bool // the ids of the goroutines whose running tests have called LeaveSuite
 }{left: map[string]bool{}}
 
 // suiteOfCaller returns the running suite or nil, and whether the test of this goroutine has left it.
-func suiteOfCaller() (s *suite, hasLeft bool) {
+func suiteOfCaller() (s *suiteRun, hasLeft bool) {
 	process.mu.Lock()
 	defer process.mu.Unlock()
 	if process.suite == nil || len(process.left) == 0 {
@@ -41,7 +42,7 @@ type member struct {
 	hasFailed atomic.Bool // the suite has reported damage
 
 	mu     sync.Mutex // never held while the broker is judged, because a goroutine that waits for a mutex stops virtual time
-	suite  *suite     // nil again when the broker is judged for the last time
+	suite  *suiteRun  // nil again when the broker is judged for the last time
 	caller caller
 }
 
@@ -82,7 +83,7 @@ func (m *member) begin(s *server.Server) error {
 }
 
 // joinRunning is join for a broker that has started before the suite. Of the suite's options, it gets the rules and those for the verdict.
-func (m *member) joinRunning(s *suite) error {
+func (m *member) joinRunning(s *suiteRun) error {
 	c, err := s.config(m.options)
 	if err != nil {
 		return err
@@ -92,13 +93,10 @@ func (m *member) joinRunning(s *suite) error {
 }
 
 // join gives the broker the rules of a suite.
-func (m *member) join(s *suite) error {
+func (m *member) join(s *suiteRun) error {
 	m.mu.Lock()
 	m.suite = s
 	m.mu.Unlock()
-	s.mu.Lock()
-	s.hadBroker = true
-	s.mu.Unlock()
 	return m.server.ShareRules(s.rules)
 }
 
@@ -119,7 +117,7 @@ func (m *member) leave() {
 	m.server.Faults.Unshare()
 }
 
-func (m *member) takeSuite() (*suite, caller) {
+func (m *member) takeSuite() (*suiteRun, caller) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	s := m.suite
@@ -150,50 +148,27 @@ func (m *member) finishLeftOpen() {
 }
 
 // judge reports what the rules of a suite have done to the records since the last reset. s may be nil.
-func (m *member) judge(s *suite, c caller) {
+func (m *member) judge(s *suiteRun, c caller) {
 	if s == nil || c.test.isSkipped() {
 		return
 	}
 	if !m.server.Faults.HasSharedFault() {
 		s.countWithoutRule(c.name)
 	}
-	hasFired := false
-	for _, status := range m.server.Faults.SharedStatus() {
-		s.tally.Record(status)
-		hasFired = hasFired || status.Fired > 0
-	}
-	hasProduced := len(m.server.Journal.Topics()) > 0
-	var v verdict.Report
-	if hasFired {
-		v = m.verdict(hasProduced)
-	}
-	s.mu.Lock()
-	s.hasProduced = s.hasProduced || hasProduced
-	s.counts.Add(v.Suite)
-	s.mu.Unlock()
-	for _, topic := range v.Topics {
-		if result := topic.State.Result(); result != verdict.ResultPassed {
-			m.hasFailed.Store(true)
-			j := judgement{result: result, test: c.String(), text: topic.String()}
-			if c.position != "" { // LeaveSuite has no effect on a broker that tests share
-				j.text += "  if the test does this on purpose, call LeaveSuite in its first line\n"
-			}
-			s.report(j, c.test)
-		}
-	}
-}
-
-// verdict returns that of the suite, after clients that are still open have retried.
-func (m *member) verdict(hasProduced bool) verdict.Report {
-	q := verdict.Query{Final: true}
+	q := verdict.Query{Wait: m.server.Config.VerdictWait}
 	if m.starter.inBubble && !ownGoroutine().inBubble { // the bubble has ended with its clients, and left the broker open
 		m.server.Journal.LeaveBubble()
-	} else if hasProduced { // else it would wait for the first record
-		q.Wait = m.server.Config.VerdictWait
+		q.Wait = 0
 	}
-	sharing := m.server.Sharing()
-	sharing.IsSuite = true // RunT and the test judge the broker's own rules
-
-	v, _ := m.server.Journal.Verdict(context.Background(), verdict.WithSharing(q, sharing)) // only a query or a context can make it fail
-	return verdict.InGo(v)
+	v := verdict.InGo(s.Join(m.server).JudgeSharedRules(q))
+	result := v.State.Result()
+	if result == verdict.ResultPassed {
+		return
+	}
+	m.hasFailed.Store(true)
+	damage := suite.Remark{Result: result, When: "in " + c.String(), Text: strings.TrimSpace(verdict.Text(v, result))}
+	if c.position != "" { // LeaveSuite has no effect on a broker that tests share
+		damage.Text += "\n  if the test does this on purpose, call LeaveSuite in its first line"
+	}
+	s.report(damage, c.test)
 }

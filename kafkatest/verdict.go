@@ -23,6 +23,7 @@ import (
 //	        AdviceInGo string        // if a Go test prints other advice
 //	        Rule string              // the fault rule that caused it
 //	        Guess bool               // it rests on an assumption
+//	        Tests, EarlierTests []string // empty; they are for the tests of other languages
 //	        Copies []struct          // the deliveries of the first record
 //	            Client, Response, Rule string
 //	            Connection, ProducerID, Offset int64

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/recordbatch"
+	"github.com/fencepostmq/fencepost/internal/suite"
 	"github.com/fencepostmq/fencepost/internal/text"
 	"github.com/fencepostmq/fencepost/internal/web"
 	"github.com/fencepostmq/fencepost/kafkatest"
@@ -42,7 +43,7 @@ With --output json, the verdict is printed as JSON, and the rest to standard err
 			if err != nil {
 				return err
 			}
-			if err := output.print(cmd, web.NewVerdict(v, web.Conclude(v, nil)), strings.Join(text.Wrap("", v.String(), columns(out)), "\n")); err != nil {
+			if err := output.print(cmd, web.NewVerdict(v, suite.Conclude(v, nil)), strings.Join(text.Wrap("", v.String(), columns(out)), "\n")); err != nil {
 				return err
 			}
 			if err := showSweep(cmd.Context(), out); err != nil && cmd.Context().Err() == nil {

@@ -170,8 +170,8 @@ func (s session) serve(cmd *cobra.Command) error {
 
 // printSuiteSummary prints the last line about the tests that a package has judged one by one. No report has it.
 func (s session) printSuiteSummary(b *kafkatest.Broker) {
-	if summary := server.Of(b).SuiteSummary; summary != nil && summary() != "" {
-		fmt.Fprintln(s.err, "fencepost: "+summary())
+	if summary := server.Of(b).SuiteSummary; summary != "" {
+		fmt.Fprintln(s.err, "fencepost: "+summary)
 	}
 }
 

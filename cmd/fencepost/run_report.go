@@ -11,6 +11,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/fault"
+	"github.com/fencepostmq/fencepost/internal/suite"
 	"github.com/fencepostmq/fencepost/internal/sweep/report"
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
 	"github.com/fencepostmq/fencepost/internal/text"
@@ -61,12 +63,12 @@ func (s session) report(w io.Writer, b *kafkatest.Broker, end ending) error {
 }
 
 // conclude weighs the verdict, the outputs of the program and its exit code.
-func (s session) conclude(v kafkatest.Verdict, unfired []kafkatest.FaultStatus, end ending) (web.Conclusion, exitCode) {
-	c, checks := web.Conclude(v, unfired), s.flags.expect.all != expectNothing
+func (s session) conclude(v kafkatest.Verdict, unfired []kafkatest.FaultStatus, end ending) (suite.Conclusion, exitCode) {
+	c, checks := suite.Conclude(v, unfired), s.flags.expect.all != expectNothing
 	if s.program != nil {
 		c.Result, c.Details = verdict.Worse(c.Result, s.program.Result()), report.SingleText(s.program)
 	}
-	c.EndSuite(&v)
+	suite.New(fault.DropAcks()).ConcludeWhole(&c, &v)
 	mayGoOn := slices.ContainsFunc(v.Topics, func(t verdict.Topic) bool { return t.Pending > 0 }) || s.program != nil && s.program.Unfinished > 0
 	switch {
 	case !checks:
@@ -90,7 +92,7 @@ func (s session) conclude(v kafkatest.Verdict, unfired []kafkatest.FaultStatus, 
 }
 
 // explainEmpty adds why no record is stored. The user sees that also if the report goes to a file.
-func (s session) explainEmpty(c *web.Conclusion, hint string, fails bool) {
+func (s session) explainEmpty(c *suite.Conclusion, hint string, fails bool) {
 	if fails {
 		c.Fail(hint)
 	} else {
@@ -109,7 +111,7 @@ func nothingStoredHint(v kafkatest.Verdict, hasPassed, connected bool, faults []
 		return ""
 	case verdict.OnlyConsumed(&v):
 		return ""
-	case v.Suite != nil && connected && len(v.Ignored) == 0: // its tests need not store anything
+	case v.Suite != nil && connected: // its tests need not store anything
 		return ""
 	case v.Produced():
 		if hasPassed && !v.Stored() {
@@ -148,7 +150,7 @@ func (s session) secrets(v kafkatest.Verdict) *text.Redactor {
 	return o.Redactor().Names(names...)
 }
 
-func (s session) writeFile(v kafkatest.Verdict, c web.Conclusion) error {
+func (s session) writeFile(v kafkatest.Verdict, c suite.Conclusion) error {
 	f, err := os.Create(s.flags.reportFile)
 	if err == nil {
 		err = errors.Join(s.write(f, v, c), f.Close())
@@ -159,7 +161,7 @@ func (s session) writeFile(v kafkatest.Verdict, c web.Conclusion) error {
 	return nil
 }
 
-func (s session) write(w io.Writer, r kafkatest.Verdict, c web.Conclusion) error {
+func (s session) write(w io.Writer, r kafkatest.Verdict, c suite.Conclusion) error {
 	v := struct {
 		web.Verdict
 		Program *result.SingleResult `json:"program,omitempty"`

@@ -56,7 +56,7 @@ Exit codes:
 	flags.BoolVar(&final, "final", false, "all clients have ended, so expect no retries")
 	flags.StringArrayVar(&records, "records", nil, "`TOPIC=N`: expect N records in a topic; repeatable")
 	flags.StringVar(&expect, "expect", "", "`PROMISE`: exactly-once or at-least-once (default: the broker's)")
-	flags.StringArrayVar(&ignore, "ignore", nil, "`PATTERN`: do not judge these topics; repeatable")
+	flags.StringArrayVar(&ignore, "ignore", nil, "`PATTERN`: do not judge these topics, or client=ID; repeatable")
 	flags.BoolVar(&strict, "strict", false, "fail for every doubt, and for a probable duplicate")
 	flags.BoolVar(&ordered, "ordered", false, "fail if records are out of order")
 	return cmd

@@ -165,7 +165,7 @@ func TestVerdictOfSuite(t *testing.T) {
 		"acks=0": {func(s stockTest) {
 			s.send(s.client(plain, kgo.RequiredAcks(kgo.NoAck())), "o-1", "order")
 			synctest.Wait()
-		}, verdict.ResultPassed, counts(verdict.SuiteCounts{})},
+		}, verdict.ResultPassed, counts(verdict.SuiteCounts{WithoutAcks: 1})},
 		"acks=1":           {func(s stockTest) { s.send(s.client(plain, kgo.RequiredAcks(kgo.LeaderAck())), "o-1", "order") }, verdict.ResultFailed, has(verdict.Duplicated)},
 		"an ignored error": {func(s stockTest) { s.send(s.client(plain, noRetry), "o-1", "order") }, verdict.ResultFailed, has(verdict.Missing)},
 		"the key again after a rejection": {func(s stockTest) {
@@ -194,7 +194,7 @@ func TestVerdictOfSuite(t *testing.T) {
 				c.play(s)
 				v, err := s.Verdict(s.Context(), kafkatest.Query{Final: true, Wait: time.Minute})
 				if err != nil || v.State.Result() != c.result || !c.want(v) {
-					s.Fatalf("got %s (%v), want %s:\n%s%s", v.State.Result(), err, c.result, v, v.Suite)
+					s.Fatalf("got %s (%v), want %s:\n%s%+v", v.State.Result(), err, c.result, v, v.Suite)
 				}
 				if notes := v.Topics[0].Notes; len(notes) > 0 {
 					savedtext.Check(t, "notes", strings.Join(notes, "\n"))

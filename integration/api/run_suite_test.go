@@ -46,7 +46,7 @@ func TestRunSuite(t *testing.T) {
 		"correct tests, disconnect":       {"-test.run=Right", []string{"RULE=disconnect after produce batch=new times=all"}, 0, patterns{`PASS`}, false},
 		"correct tests, lost batch":       {"-test.run=Right", []string{lostBatch}, 0, patterns{`PASS`}, false},
 		"a doubt after a slow retry":      {"-test.run=SlowRetry", []string{lostAck}, 1, patterns{`UNDECIDED`, `400`, `--- FAIL: TestWrongSlowRetry`}, true},
-		"a doubt with Strict":             {"-test.run=EqualRecords", []string{"STRICT=1"}, 1, patterns{`FAILED`, `kafkatest.ExpectRecords`, `--- FAIL: TestRightEqualRecords`, `\b2\b.*\b2\b.*\nRunSuite`}, false},
+		"a doubt with Strict":             {"-test.run=EqualRecords", []string{"STRICT=1"}, 1, patterns{`FAILED`, `kafkatest.ExpectRecords`, `--- FAIL: TestRightEqualRecords`, `\b2 batches; both\b.*\nRunSuite`}, false},
 		"RunT fails its test":             {"-test.run=WrongWithT$|Right", nil, 1, duplicate("TestWrongWithT", `--- FAIL: TestWrongWithT `, `(?s)\nFAIL\n.*LeaveSuite`), true},
 		"RunT fails its subtest":          {"-test.run=WrongSubtest -test.v", nil, 1, patterns{`--- FAIL: TestWrongSubtest/wrong .*\n +--- PASS: TestWrongSubtest/right`}, false},
 		"Run fails its test":              {"-test.run=WrongWithoutT|Right", nil, 1, duplicate("TestWrongWithoutT", `--- FAIL: TestWrongWithoutT (.*\n)+FAIL\n`), true},

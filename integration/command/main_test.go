@@ -11,4 +11,9 @@ import (
 // parallelTests does not depend on the number of CPUs, because most tests wait for a client.
 const parallelTests = 8
 
-func TestMain(m *testing.M) { os.Exit(commandtest.Main(m, parallelTests)) }
+func TestMain(m *testing.M) {
+	if steps := os.Getenv(stepsVariable); steps != "" {
+		os.Exit(runAsSuite(steps))
+	}
+	os.Exit(commandtest.Main(m, parallelTests))
+}

@@ -15,7 +15,7 @@ import (
 type activeRule struct {
 	rule            Rule
 	text            string // the rule in canonical form
-	shared          bool   // see Injector.Share
+	role            role
 	rand            *rand.Rand
 	requestsAtStart []uint64 // of each API, before the rule was added or reset
 

@@ -204,6 +204,7 @@ func (in *Injector) fire(phase Phase, req *wire.Request, reply wire.Reply) *fire
 	for _, a := range rules {
 		switch {
 		case hasLagAction(a): // see lagOf
+		case a.isShared() && in.IsExempt(req.Client):
 		case in.aim.misses(a, req), !a.check(targets):
 		case a.rule.needsRecords() && !returnsRecords(reply.Result):
 			a.noRecords++

@@ -48,6 +48,8 @@ type Injector struct {
 	Pause func(time.Duration)
 	// ProducerTag is the tag that a rule may leave out of a producer id. It has to be set before the first request.
 	ProducerTag producer.Tag
+	// IsExempt reports whether shared rules leave a client alone. It has to be set before the first request, and must take no lock.
+	IsExempt func(client string) bool
 	// FollowsRetries lets a Reaction also know a retry that has new timestamps, as those of kafka-go have.
 	FollowsRetries atomic.Bool
 	// MaxOutageBytes ends an outage that has rejected so many bytes of records. 0 is no limit.
@@ -107,7 +109,7 @@ type Cluster interface {
 // New returns an Injector without rules. The seed determines when rules with a chance fire.
 func New(seed uint64, next wire.Handler) *Injector {
 	highestKey := slices.MaxFunc(wire.APIs(), func(a, b wire.API) int { return int(a.Key) - int(b.Key) }).Key
-	in := &Injector{seed: seed, next: next, requests: make([]atomic.Uint64, highestKey+1)}
+	in := &Injector{seed: seed, next: next, requests: make([]atomic.Uint64, highestKey+1), IsExempt: func(string) bool { return false }}
 	in.delaysEnded, in.endDelays = context.WithCancel(context.Background())
 	return in
 }
@@ -115,9 +117,9 @@ func New(seed uint64, next wire.Handler) *Injector {
 // Add adds a rule after the others and returns it in canonical form. The error is a
 // *SyntaxError for a rule that [Parse] does not accept, ErrNameTaken, ErrFull, ErrNoProgram, or for the action move that of
 // Cluster.CheckMove.
-func (in *Injector) Add(r Rule) (Rule, error) { return in.add(r, false) }
+func (in *Injector) Add(r Rule) (Rule, error) { return in.add(r, roleOwn) }
 
-func (in *Injector) add(r Rule, shared bool) (Rule, error) {
+func (in *Injector) add(r Rule, as role) (Rule, error) {
 	r, err := Parse(r.String())
 	if err != nil {
 		return Rule{}, err
@@ -130,10 +132,10 @@ func (in *Injector) add(r Rule, shared bool) (Rule, error) {
 	}
 	in.mu.Lock()
 	defer in.mu.Unlock()
-	if shared && in.isReplacedLocked(r) {
+	if as == roleShared && in.isReplacedLocked(r) {
 		return r, nil
 	}
-	if !shared {
+	if as == roleOwn {
 		in.removeReplacedLocked(r)
 	}
 	if len(in.rules) == MaxRules {
@@ -143,7 +145,12 @@ func (in *Injector) add(r Rule, shared bool) (Rule, error) {
 		return Rule{}, fmt.Errorf("fault %q: %w by %q", r, ErrNameTaken, in.rules[i].text)
 	}
 	added := newActiveRule(r, in.seed, in.requestCounts())
-	added.shared = shared
+	added.role = as
+	if first := slices.IndexFunc(in.rules, (*activeRule).isShared); as == roleBeside && first >= 0 {
+		in.rules = slices.Insert(in.rules, first, added)
+		in.updateIndexLocked()
+		return r, nil
+	}
 	in.rules = append(in.rules, added)
 	in.extendIndexLocked(in.rulesByAPI.Load(), in.observers.Load(), added)
 	return r, nil
@@ -224,7 +231,7 @@ func (in *Injector) Reset() {
 	requests := in.requestCounts()
 	for i, a := range in.rules {
 		in.rules[i] = newActiveRule(a.rule, in.seed, requests)
-		in.rules[i].hold, in.rules[i].shared = a.hold, a.shared
+		in.rules[i].hold, in.rules[i].role = a.hold, a.role
 		a.lagEnds = time.Time{}
 	}
 	in.updateIndexLocked()

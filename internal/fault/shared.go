@@ -8,6 +8,17 @@ import (
 
 // A shared rule applies to many tests. It need not fire in each, and it gives way to the rules of a test.
 
+// A role is how a rule in force relates to the shared rules.
+type role uint8
+
+const (
+	roleOwn    role = iota // it replaces those that could hit the same request
+	roleShared             // it is one of them
+	roleBeside             // it comes before them, and they stay
+)
+
+func (a *activeRule) isShared() bool { return a.role == roleShared }
+
 // Replaces reports whether a test's own rule ends a shared rule.
 func Replaces(own, shared Rule) bool {
 	if shared.IsObserver() { // it disturbs no other rule, but a name or a text must mean one rule
@@ -46,32 +57,44 @@ func (t *Tally) Record(now Status) {
 	}
 }
 
-// Unfired returns a report on each rule that has fired in no test.
-func (t *Tally) Unfired() (reports []string) {
+// Status returns that of each rule, sorted by their texts.
+func (t *Tally) Status() (all []Status) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for _, rule := range slices.Sorted(maps.Keys(t.byRule)) {
-		if status := t.byRule[rule]; status.Fired == 0 {
-			reports = append(reports, "in all tests, "+status.Report())
-		}
+		all = append(all, t.byRule[rule])
 	}
-	return reports
+	return all
 }
 
-func (a *activeRule) isOwnFault() bool { return !a.shared && !a.rule.IsObserver() }
+func (a *activeRule) isOwnFault() bool { return !a.isShared() && !a.rule.IsObserver() }
 
 // Share adds a shared rule, unless a rule in force replaces it. A rule that Add adds later replaces it, too, and Unfired leaves it out.
 // The errors are those of Add.
 func (in *Injector) Share(r Rule) error {
-	_, err := in.add(r, true)
+	_, err := in.add(r, roleShared)
 	return err
+}
+
+// AddBeside is Add for a rule that belongs to no test. It replaces no shared rule, and has the first turn at each request.
+func (in *Injector) AddBeside(r Rule) (Rule, error) { return in.add(r, roleBeside) }
+
+// SetBeside treats the rules with these texts as if AddBeside had added them, because their test has ended.
+func (in *Injector) SetBeside(rules []string) {
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	for _, a := range in.rules {
+		if a.role == roleOwn && slices.Contains(rules, a.text) {
+			a.role = roleBeside
+		}
+	}
 }
 
 // Unshare removes the shared rules. Requests that they hold go on.
 func (in *Injector) Unshare() {
 	in.mu.Lock()
 	defer in.mu.Unlock()
-	in.removeLocked(func(a *activeRule) bool { return a.shared })
+	in.removeLocked((*activeRule).isShared)
 }
 
 // UnshareFor removes the shared rules that a test's own rule would replace. It is for a fault that is no rule.
@@ -83,7 +106,7 @@ func (in *Injector) UnshareFor(own Rule) {
 
 // HasSharedFault reports whether a shared rule is in force that is no observer.
 func (in *Injector) HasSharedFault() bool {
-	return len(in.statusWhere(func(a *activeRule) bool { return a.shared && !a.rule.IsObserver() })) > 0
+	return len(in.statusWhere(func(a *activeRule) bool { return a.isShared() && !a.rule.IsObserver() })) > 0
 }
 
 // OwnStatus is Status without observers and shared rules.
@@ -94,15 +117,13 @@ func (in *Injector) SharedStatus() []Status {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	in.tallySharedLocked()
-	in.sharedTally.mu.Lock()
-	defer in.sharedTally.mu.Unlock()
-	return slices.Collect(maps.Values(in.sharedTally.byRule))
+	return in.sharedTally.Status()
 }
 
 // tallySharedLocked has to be called before a shared rule loses its counters.
 func (in *Injector) tallySharedLocked() {
 	for _, a := range in.rules {
-		if a.shared {
+		if a.isShared() {
 			in.sharedTally.Record(a.status(in.requestCounts()))
 		}
 	}
@@ -110,12 +131,12 @@ func (in *Injector) tallySharedLocked() {
 
 // isReplacedLocked reports whether a test's own rule in force replaces a shared rule.
 func (in *Injector) isReplacedLocked(shared Rule) bool {
-	return slices.ContainsFunc(in.rules, func(a *activeRule) bool { return !a.shared && Replaces(a.rule, shared) })
+	return slices.ContainsFunc(in.rules, func(a *activeRule) bool { return a.role == roleOwn && Replaces(a.rule, shared) })
 }
 
 // removeReplacedLocked removes the shared rules that a test's own rule replaces.
 func (in *Injector) removeReplacedLocked(own Rule) {
-	isReplaced := func(a *activeRule) bool { return a.shared && Replaces(own, a.rule) }
+	isReplaced := func(a *activeRule) bool { return a.isShared() && Replaces(own, a.rule) }
 	if slices.ContainsFunc(in.rules, isReplaced) { // else the index need not be rebuilt
 		in.removeLocked(isReplaced)
 	}

@@ -13,13 +13,14 @@ import (
 	"github.com/fencepostmq/fencepost/internal/fault"
 	"github.com/fencepostmq/fencepost/internal/scenario"
 	"github.com/fencepostmq/fencepost/internal/server"
+	"github.com/fencepostmq/fencepost/internal/suite"
 	"github.com/fencepostmq/fencepost/internal/web"
 )
 
 // A testSeries is what a broker remembers of the tests that use it one after the other.
 type testSeries struct {
 	server *server.Server
-	suite  *suite
+	suite  *suite.Member
 
 	mu         sync.Mutex
 	topics     broker.SharedTopics
@@ -85,10 +86,10 @@ func (ts *testSeries) startScenario(ctx context.Context, step web.ScenarioStep, 
 	for topic, records := range c.Expected {
 		ts.server.Journal.Expect(topic, records)
 	}
-	if err := ts.server.ShareRules(ts.suite.beginTest(step, &c, memory.Layout())); err != nil {
-		return err
-	}
-	return ts.server.AddRules(c.Rules)
+	return ts.suite.BeginScenario(suite.Scenario{
+		Scope: step.Scope, Rules: c.Rules, Strict: c.Criteria.Strict, MayHaveStarted: when == web.BeforeTest,
+		Undone: undoneFlags(ts.server.Config, c.Expected, memory.Layout()),
+	})
 }
 
 // nextTopics returns the topics that the broker has after the reset, given those of the scenario and those that it has now.
@@ -147,7 +148,7 @@ func (ts *testSeries) startInSweep(ctx context.Context, memory *broker.Broker, w
 func (ts *testSeries) endTest(ctx context.Context) {
 	resume := ts.server.Faults.SuspendDelays()
 	defer resume()
-	ts.suite.recordRules()
+	ts.suite.Record()
 	ts.server.Faults.Clear()
 	for _, id := range ts.server.Backend.Nodes() {
 		ts.server.Host.StartBroker(int(id)) // most are running

@@ -48,8 +48,8 @@ type Server struct {
 	// A Service sets these.
 	Schemas               Schemas // or nil
 	HTTPAddr, RegistryURL string
-	SuiteSummary          func() string // the last line about a series of tests, or ""; nil without the HTTP API
-	UsedByTests           atomic.Bool   // a test package has used the broker in a run of a sweep
+	SuiteSummary          string      // after Close, the last line about a series of tests, or ""
+	UsedByTests           atomic.Bool // a test package has used the broker in a run of a sweep
 
 	// A run in virtual time replaces these before its program starts.
 	Bootstrap func() []string   // the address of each broker
@@ -107,6 +107,7 @@ func New(c *Config) (_ *Server, err error) {
 		Finish: s.Finish, TopicName: s.Backend.TopicName, Retention: s.Backend.Retention, Warn: func(sentence string) { c.Log.Warn(sentence) },
 		IsResponseAwaited: s.Faults.IsResponseAwaited, Sharing: s.Sharing, OpenConnections: func() map[int64]bool { return s.Wire.OpenConnections() },
 	})
+	s.Faults.IsExempt = s.Journal.IsExempt
 	for topic, records := range c.Expected {
 		s.Journal.Expect(topic, records)
 	}

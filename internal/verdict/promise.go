@@ -43,7 +43,7 @@ func (p Promise) Allows(k Kind) bool {
 type Criteria struct {
 	Expect   Promise
 	ExpectIn map[string]Promise `json:",omitempty"` // for single topics, in place of Expect
-	Ignore   []string           // patterns of topics that are not judged, see Ignores
+	Ignore   []string           // patterns of topics and clients that are not judged, see Ignores and Exempts
 	Identity identity.Set
 	Strict   bool // see Query
 }
@@ -67,12 +67,12 @@ func QueryUnder(q Query, c Criteria) Query {
 func PromiseOf(t Topic) Promise { return t.promise }
 
 // AllIgnored explains a run in which only ignored topics have batches.
-const AllIgnored = "nothing was judged, because every topic with records is ignored"
+const AllIgnored = "nothing was judged, because every record is in an ignored topic or from an ignored client"
 
-// CheckIgnore returns an error unless the text is a pattern of path.Match.
+// CheckIgnore returns an error unless the text is a pattern of path.Match, for topics or, after "client=", for client ids.
 func CheckIgnore(pattern string) error {
-	if _, err := path.Match(pattern, ""); err != nil || pattern == "" {
-		return &QueryError{Message: fmt.Sprintf("invalid ignore %q", pattern), Want: "a topic, or a pattern such as '*-changelog'"}
+	if _, err := path.Match(pattern, ""); err != nil || pattern == "" || pattern == clientPrefix {
+		return &QueryError{Message: fmt.Sprintf("invalid ignore %q", pattern), Want: "a topic, a pattern such as '*-changelog', or client=ID"}
 	}
 	return nil
 }

@@ -209,6 +209,9 @@ type Finding struct {
 	AdviceInGo string `json:"-"`
 	// Guess means that the run may be right, because the finding rests on an assumption. Text then says "probably".
 	Guess bool `json:"guess,omitempty"`
+	// Tests were running when the damage was done, and EarlierTests when the first copy was stored, if those are others. See NameTests.
+	Tests        []string `json:"tests,omitempty"`
+	EarlierTests []string `json:"earlier_tests,omitempty"`
 }
 
 // A Copy is one delivery of a record.

@@ -66,17 +66,23 @@ func (r Report) String() string { return Text(r, r.State.Result()) }
 // one topic may be damage in another.
 func Text(r Report, result Result) string {
 	var b strings.Builder
-	for i := range r.Topics {
-		b.WriteString(r.Topics[i].text(result))
+	groups, ignored := r.Groups, strings.Join(r.Ignored, ", ")
+	if r.Suite != nil {
+		writeForSuite(&b, r.Topics, result)
+		groups, ignored = troubledGroups(&r), text.ListFew(r.Ignored, namesShown)
+	} else {
+		for i := range r.Topics {
+			b.WriteString(r.Topics[i].text(result))
+		}
 	}
 	if len(r.Ignored) > 0 {
-		fmt.Fprintf(&b, "not judged: %s\n", strings.Join(r.Ignored, ", "))
+		fmt.Fprintf(&b, "not judged: %s\n", ignored)
 	} else if since := Since(&r); len(r.Topics) == 0 && since != "" {
 		fmt.Fprintf(&b, "no batch was produced %s\n", since)
 	} else if len(r.Topics) == 0 {
 		b.WriteString(NothingProduced)
 	}
-	for _, g := range r.Groups {
+	for _, g := range groups {
 		fmt.Fprintln(&b, g)
 	}
 	for _, n := range r.Notes {

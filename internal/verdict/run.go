@@ -82,17 +82,19 @@ func NewReport(run *Run, q Query) Report {
 		}
 		truth.Complete[o.Topic] = o.Complete
 	}
-	result := check.Check(&run.History, run.Log, truth)
+	history := run.History
+	exempt := removeExempt(&history, q.Ignore)
+	var suite *SuiteCounts
+	if q.sharing != nil && q.sharing.IsSuite { // also for a strict query
+		suite = prepareForSuite(&history, q, run.OpenConnections, exempt)
+	}
+	result := check.Check(&history, run.Log, truth)
 	groups := map[facts.Topic][]*check.Group{}
 	for _, g := range result.Groups {
 		groups[g.Topic] = append(groups[g.Topic], g)
 	}
 	shares := describeShares(run.Shares, run.Log)
-	r := Report{Seed: run.Seed, Topics: []Topic{}, Cluster: run.Cluster, final: q.Final, wasReset: run.WasReset, resumed: run.History.Resumed}
-	if q.sharing != nil && q.sharing.IsSuite { // also for a strict query
-		r.Suite = &SuiteCounts{}
-		r.Suite.Hits, r.Suite.Retries = q.sharing.CountHits(&run.History)
-	}
+	r := Report{Seed: run.Seed, Topics: []Topic{}, Cluster: run.Cluster, Suite: suite, final: q.Final, wasReset: run.WasReset, resumed: run.History.Resumed}
 	ignored := func(name string) bool { return q.Topics == nil && Ignores(q.Ignore, name) }
 	for i := range run.Topics {
 		o := &run.Topics[i]
@@ -112,6 +114,11 @@ func NewReport(run *Run, q Query) Report {
 		if result.HasSlowRetry && t.State == Undecided {
 			t.Notes = append(t.Notes, slowRetryNote)
 		}
+		if exempt[o.Topic].isAll && o.Expected == nil && len(t.Findings)+len(t.Doubts) == 0 && q.Topics == nil {
+			r.Ignored = append(r.Ignored, o.Name)
+			continue
+		}
+		t.note(exempt[o.Topic].batches, "batch", "batches", "of ignored clients went unchecked")
 		asked := q.Topics != nil && t.read
 		if o.Produced || o.Expected != nil || asked || len(t.Findings)+len(t.Doubts)+len(t.Notes) > 0 {
 			r.Topics = append(r.Topics, t)

@@ -1,53 +1,65 @@
 package verdict
 
 import (
-	"fmt"
 	"slices"
 
-	"github.com/fencepostmq/fencepost/internal/text"
+	"github.com/fencepostmq/fencepost/internal/verdict/facts"
 )
 
-// SuiteCounts says how much the shared rules of a suite have tested.
+// SuiteCounts says how much the shared rules of a suite have tested. Ignored topics do not count.
 type SuiteCounts struct {
 	Hits     int `json:"hits"`     // batches that a shared rule has hit
-	Retries  int `json:"retries"`  // those of them that their clients have sent again
+	Retries  int `json:"retries"`  // batches that their clients have sent again, also those that an earlier test has left
 	Untested int `json:"untested"` // stored records whose tests have ended before a retry
 
-	TestsWithoutRule int `json:"-"` // they have left the suite, or have a rule in its place
+	WithoutAcks int `json:"without_acks,omitempty"` // batches with acks=0
+	Exempt      int `json:"exempt,omitempty"`       // batches of exempt clients
+	Spared      int `json:"spared,omitempty"`       // other batches, if no rule has hit any
 }
 
-// Add adds the counts of a test, which may be nil.
-func (c *SuiteCounts) Add(of *SuiteCounts) {
-	if of != nil {
-		c.Hits += of.Hits
-		c.Retries += of.Retries
-		c.Untested += of.Untested
-		c.TestsWithoutRule += of.TestsWithoutRule
+// prepareForSuite returns the counts of a test. It makes h the history that the test answers for: with the records whose retries have come
+// only now, and without those that nobody has waited for.
+func prepareForSuite(h *facts.History, q Query, open map[int64]bool, exempt map[facts.Topic]exemption) *SuiteCounts {
+	isIgnored := func(d facts.Delivery) bool { return !Judges(q, d.Topic.Name) }
+	judged := h.Deliveries
+	if slices.ContainsFunc(judged, isIgnored) {
+		judged = slices.DeleteFunc(slices.Clone(judged), isIgnored)
 	}
-}
-
-// String returns the last line of a suite.
-func (c SuiteCounts) String() string {
-	return fmt.Sprintf("the suite's rules have hit %s: %s, %s, %s without them", text.Plural(c.Hits, "batch", "batches"),
-		text.Plural(c.Retries, "retry", "retries"), text.Plural(c.Untested, "untested record", "untested records"),
-		text.Plural(c.TestsWithoutRule, "test", "tests"))
-}
-
-// NoRetry says why a whole suite is undecided if HasTestedNoRetry.
-const NoRetry = "no client has sent a batch again, so the suite has tested no retry; decided by waiting for the result of each send"
-
-// HasTestedNoRetry reports whether the rules have hit batches, and none was sent again.
-func (c SuiteCounts) HasTestedNoRetry() bool { return c.Hits > 0 && c.Retries == 0 }
-
-// WhySuiteTestedNothing returns why the report on a whole suite shows nothing about retries, or "".
-func WhySuiteTestedNothing(r *Report) string {
-	hasAcks := slices.ContainsFunc(r.Topics, func(t Topic) bool { return t.Counts.Batches > t.Counts.NotRequested })
-	hasAcks0 := slices.ContainsFunc(r.Topics, func(t Topic) bool { return t.Counts.NotRequested > 0 })
-	switch {
-	case r.Suite.HasTestedNoRetry():
-		return NoRetry
-	case r.Suite.Hits == 0 && hasAcks0 && !hasAcks:
-		return "no batch had an acknowledgement to drop; decided by acks=all in place of acks=0"
+	c := &SuiteCounts{}
+	c.Hits, c.Retries = q.sharing.CountHits(judged)
+	for i := range judged {
+		if judged[i].Response == facts.NotRequested {
+			c.WithoutAcks++
+		} else if c.Hits == 0 {
+			c.Spared++
+		}
 	}
-	return ""
+	for topic, e := range exempt {
+		if Judges(q, topic.Name) {
+			c.Exempt += e.batches
+		}
+	}
+	earlier := slices.DeleteFunc(q.sharing.RetriedLate(h), isIgnored)
+	c.Retries += countBatches(earlier)
+	if q.Final {
+		h.Deliveries = q.sharing.WithoutLateHits(h, open)
+	}
+	// The broker recognizes the retry of an idempotent producer without its first attempt.
+	if plain := slices.DeleteFunc(earlier, func(d facts.Delivery) bool { return d.ID >= 0 }); len(plain) > 0 {
+		h.Deliveries = slices.Concat(plain, h.Deliveries)
+	}
+	return c
+}
+
+// countBatches returns the number of batches that single records are from.
+func countBatches(records []facts.Delivery) int {
+	type batch struct {
+		request uint64
+		facts.Partition
+	}
+	seen := map[batch]bool{}
+	for _, d := range records {
+		seen[batch{d.Request, d.Partition}] = true
+	}
+	return len(seen)
 }

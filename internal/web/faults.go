@@ -53,12 +53,13 @@ func (s *Server) addFault(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
+	isBeside, err := parseBool(r.URL.Query(), "beside")
+	if err != nil {
+		return err
+	}
 	rule, err := fault.Parse(text)
 	if err == nil {
-		if s.o.Suite != nil {
-			s.o.Suite.BeforeOwnRule(rule)
-		}
-		rule, err = s.o.Faults.Add(rule)
+		rule, err = s.o.Suite.AddRule(rule, isBeside)
 	}
 	if err != nil {
 		return faultError(err)

@@ -15,6 +15,8 @@ import (
 	"github.com/fencepostmq/fencepost/internal/cluster"
 	"github.com/fencepostmq/fencepost/internal/fault"
 	"github.com/fencepostmq/fencepost/internal/readback"
+	"github.com/fencepostmq/fencepost/internal/server"
+	"github.com/fencepostmq/fencepost/internal/suite"
 	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
 	"github.com/fencepostmq/fencepost/internal/verdict/journal"
 	"github.com/fencepostmq/fencepost/internal/wire"
@@ -89,7 +91,9 @@ func newHarnessWith(t testing.TB, o journal.Options) *harness {
 	h.server = New(Options{
 		Advertises: func(host string) bool { return host == "example.com" }, // that of httptest.NewRequest
 		Journal:    h.journal, Faults: h.faults, Cluster: &testCluster{Broker: b, down: map[int]bool{}}, Seed: testSeed, Version: "v1.2.3", KafkaAddrs: []string{"127.0.0.1:9092"},
-		OnReset: func() { h.faults.Reset(); h.journal.Reset() },
+		Suite:    suite.Of(&server.Server{Config: &server.Config{}, Journal: h.journal, Faults: h.faults}),
+		ReadTest: func([]byte) (suite.Test, error) { return suite.Test{}, nil },
+		OnReset:  func() { h.faults.Reset(); h.journal.Reset() },
 		OnScenario: func(_ context.Context, _ ScenarioStep, text []byte) error {
 			return fmt.Errorf("a scenario of %d bytes", len(text))
 		},

@@ -5,6 +5,7 @@ import (
 	"net/url"
 	"strings"
 
+	"github.com/fencepostmq/fencepost/internal/suite"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/fencepostmq/fencepost/internal/web/overview"
 )
@@ -24,16 +25,12 @@ func (s *Server) overview(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	c := concludeSoFar(in.Report)
-	if q.Final {
-		c = concludeFinal(in.Report, s.o.Faults.Unfired())
-		c.EndSuite(&in.Report)
-	}
-	return writeJSON(w, http.StatusOK, overview.New(in, c.Result, c.failures(), parts))
+	c := s.conclude(&in.Report, q.Final)
+	return writeJSON(w, http.StatusOK, overview.New(in, c.Result, failuresOf(c), parts))
 }
 
-// failures returns the reasons for a failure that are not in the report.
-func (c *Conclusion) failures() (all []string) {
+// failuresOf returns the reasons for a failure that are not in the report.
+func failuresOf(c suite.Conclusion) (all []string) {
 	for _, st := range c.Unfired {
 		all = append(all, st.Report())
 	}

@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"slices"
 
+	"github.com/fencepostmq/fencepost/internal/suite"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
@@ -16,15 +17,11 @@ const (
 	InSweep    = "in-sweep"
 )
 
-// Values of the parameter scope of POST /scenario, which says where the scenario was declared.
-const (
-	TestScope  = "test"
-	ClassScope = "class" // or a module
-	SuiteScope = "suite" // one verdict covers all tests
-)
-
 // A ScenarioStep has the parameters of POST /scenario. Each may be "".
-type ScenarioStep struct{ When, Scope string }
+type ScenarioStep struct {
+	When  string
+	Scope suite.Scope
+}
 
 // startScenario gives the next test a fresh state.
 func (s *Server) startScenario(w http.ResponseWriter, r *http.Request) error {
@@ -32,7 +29,7 @@ func (s *Server) startScenario(w http.ResponseWriter, r *http.Request) error {
 	if r.URL.Query().Has("when") && !slices.Contains(known, when) {
 		return badRequest(fmt.Sprintf("invalid when %q", when), "one of "+shortList(known), text.Suggest(when, known))
 	}
-	scope, scopes := r.URL.Query().Get("scope"), []string{TestScope, ClassScope, SuiteScope}
+	scope, scopes := r.URL.Query().Get("scope"), []string{string(suite.TestScope), string(suite.ClassScope), string(suite.WholeScope)}
 	if r.URL.Query().Has("scope") && !slices.Contains(scopes, scope) {
 		return badRequest(fmt.Sprintf("invalid scope %q", scope), "one of "+shortList(scopes), text.Suggest(scope, scopes))
 	}
@@ -43,7 +40,7 @@ func (s *Server) startScenario(w http.ResponseWriter, r *http.Request) error {
 	if len(body) > 0 && (when == AfterTest || when == AfterSuite) {
 		return badRequest("unexpected body with when="+when, "none, because no test begins", "")
 	}
-	if err := s.o.OnScenario(r.Context(), ScenarioStep{When: when, Scope: scope}, body); err != nil {
+	if err := s.o.OnScenario(r.Context(), ScenarioStep{When: when, Scope: suite.Scope(scope)}, body); err != nil {
 		return badRequest(err.Error(), "", "")
 	}
 	w.WriteHeader(http.StatusNoContent)

@@ -19,6 +19,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/producer"
 	"github.com/fencepostmq/fencepost/internal/readback"
 	"github.com/fencepostmq/fencepost/internal/schema"
+	"github.com/fencepostmq/fencepost/internal/suite"
 	"github.com/fencepostmq/fencepost/internal/verdict/journal"
 	"go.uber.org/zap"
 	"golang.org/x/net/netutil"
@@ -83,7 +84,8 @@ type Options struct {
 	Groups      func(context.Context) ([]Group, error)
 	Producers   func(topic string, partition int32) ([]producer.Memory, bool) // false if there is no such partition
 	Write       func(ctx context.Context, topic string, records []readback.Record) ([]readback.Record, error)
-	Suite       Suite            // may be nil
+	ReadTest    func(scenario []byte) (suite.Test, error) // reads the body of POST /tests
+	Suite       *suite.Member
 	Schemas     *schema.Registry // may be nil
 	RegistryURL string           // may be ""
 	Log         *zap.Logger      // may be nil

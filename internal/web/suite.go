@@ -1,84 +1,73 @@
 package web
 
 import (
-	"cmp"
+	"encoding/json"
 	"fmt"
 	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
 
-	"github.com/fencepostmq/fencepost/internal/fault"
+	"github.com/fencepostmq/fencepost/internal/suite"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 )
 
-// A Suite knows what the running test has declared itself, and what it shares with other tests.
-type Suite interface {
-	// Begin begins a test that keeps all records and its own rules. Its scenario says what passes. If it is alone, it gets no rule of the flags.
-	Begin(scenario []byte, isAlone bool) error
-	// End begins the time after such a test, which has a verdict of its own.
-	End()
-	// MayBeIdle reports whether the test has begun with Begin, and expects no records.
-	MayBeIdle() bool
-	// BeforeOwnRule is called before the test adds a rule.
-	BeforeOwnRule(fault.Rule)
-	// Sharing returns the rules that the test shares with the suite.
-	Sharing() verdict.Sharing
-	// Count takes the counts of the test's verdict, which may be nil. It reports whether that verdict covers all tests.
-	Count(*verdict.SuiteCounts) (isWholeSuite bool)
-	// Unfired returns the rules that had to fire in the test, and did not.
-	Unfired() []fault.Status
-	// MayWriteNothing reports whether the test can pass without any record.
-	MayWriteNothing() bool
-	// HasRequests reports whether a client has sent a request in the test.
-	HasRequests() bool
-	// Warnings returns those about all tests so far.
-	Warnings() []string
-}
-
 const (
-	expectNoRecords = `if the test is meant to write nothing, give a topic "records: 0", or set "expect: nothing"; see fencepost docs in-tests#tests-without-records`
-	nothingChecked  = "the test wrote no record, so nothing was checked: %s\n" + expectNoRecords
-	nothingSent     = "no client has sent a request, so nothing was checked: do the clients use this broker?\n" + expectNoRecords
+	// maxTestName is the length in bytes at which the name of a test is rejected.
+	maxTestName = 64 << 10
+	// longestTurn is how long the beginning or end of a test may wait for others, besides its own wait.
+	longestTurn = time.Minute
 )
 
-// EndSuite adds the last line of a whole suite, which is undecided if it has tested no retry. It does nothing for a single run.
-func (c *Conclusion) EndSuite(r *verdict.Report) {
-	if r.Suite == nil {
-		return
-	}
-	c.Details += r.Suite.String() + "\n"
-	if why := verdict.WhySuiteTestedNothing(r); why != "" && c.Result == verdict.ResultPassed {
-		c.Result, c.Why = verdict.ResultUndecided, why
-	}
+// A SuiteEnd is the response to POST /suite/end, and the body of POST /suite/parts.
+type SuiteEnd struct {
+	Result   verdict.Result `json:"result"`
+	OK       bool           `json:"ok"`
+	ExitCode int            `json:"exit_code"`
+	Text     string         `json:"text"`
+	Part     *suite.Part    `json:"part"`
 }
 
-// isIdleTest reports whether a test has begun with Begin, and has written nothing. That is usual there, and no client has to be waited for.
-func (s *Server) isIdleTest() bool {
-	return s.o.Suite.MayBeIdle() && len(s.o.Journal.Topics()) == 0
+// parseTest reads the parameters name and label.
+func parseTest(values url.Values) (name string, isLabel bool, err error) {
+	name = values.Get("name")
+	isLabel, err = parseBool(values, "label")
+	switch {
+	case err != nil:
+	case len(name) >= maxTestName:
+		err = badRequest("the name of the test is too long", fmt.Sprintf("less than %d bytes", maxTestName), "")
+	case isLabel && name == "":
+		err = badRequest("a label has no name", "name=TEST", "")
+	}
+	return name, isLabel, err
 }
 
-// testVerdict returns the final verdict on one test of a suite.
-func (s *Server) testVerdict(r verdict.Report, strict bool) Verdict {
-	unfired := s.o.Suite.Unfired()
-	c := concludeFinal(r, unfired)
-	if s.o.Suite.Count(r.Suite) {
-		c.EndSuite(&r)
+// parseQuestion reads the parameters wait and language, and lets the response take that long.
+func parseQuestion(w http.ResponseWriter, values url.Values) (q suite.Question, err error) {
+	if q.Wait, err = parseDuration(values, "wait"); err != nil {
+		return q, err
 	}
-	if !lacksRecords(&r) || len(unfired) > 0 {
-		return NewVerdict(r, c)
+	extendDeadline(w, q.Wait+longestTurn)
+	q.Spell, err = parseLanguage(values)
+	return q, err
+}
+
+// respondDone responds to a request that has no result.
+func respondDone(w http.ResponseWriter, err error) error {
+	if err != nil {
+		return badRequest(err.Error(), "", "")
 	}
-	if strict || !s.o.Suite.MayWriteNothing() {
-		c.Fail(expectNoRecords)
-		return NewVerdict(r, c)
-	}
-	v := NewVerdict(r, Conclusion{Result: verdict.ResultPassed})
-	v.Warnings = []string{fmt.Sprintf(nothingChecked, cmp.Or(verdict.Denial(&r), "does it flush its producer?"))}
-	if !s.o.Suite.HasRequests() {
-		v.Warnings = []string{nothingSent}
-	}
-	return v
+	w.WriteHeader(http.StatusNoContent)
+	return nil
 }
 
 // beginTest begins a test of a suite whose tests share their records.
 func (s *Server) beginTest(w http.ResponseWriter, r *http.Request) error {
+	name, isLabel, err := parseTest(r.URL.Query())
+	if err != nil {
+		return err
+	}
 	isAlone, err := parseBool(r.URL.Query(), "alone")
 	if err != nil {
 		return err
@@ -87,27 +76,84 @@ func (s *Server) beginTest(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	if s.o.Suite != nil {
-		if err := s.o.Suite.Begin(scenario, isAlone); err != nil {
-			return badRequest(err.Error(), "", "")
-		}
+	if isLabel {
+		return respondDone(w, s.o.Suite.Label(name))
 	}
-	w.WriteHeader(http.StatusNoContent)
-	return nil
+	test, err := s.o.ReadTest(scenario)
+	if err == nil {
+		test.Name, test.IsAlone = name, isAlone
+		extendDeadline(w, longestTurn)
+		err = s.o.Suite.Begin(r.Context(), test)
+	}
+	return respondDone(w, err)
 }
 
-func (s *Server) endTest(w http.ResponseWriter, _ *http.Request) error {
-	if s.o.Suite != nil {
-		s.o.Suite.End()
+// endTest ends a test. It returns the verdict on one that has a name.
+func (s *Server) endTest(w http.ResponseWriter, r *http.Request) error {
+	name, isLabel, err := parseTest(r.URL.Query())
+	if err != nil {
+		return err
 	}
-	w.WriteHeader(http.StatusNoContent)
-	return nil
+	hasFailed, err := parseBool(r.URL.Query(), "failed")
+	if err != nil {
+		return err
+	}
+	q, err := parseQuestion(w, r.URL.Query())
+	switch {
+	case err != nil:
+		return err
+	case isLabel:
+		return respondDone(w, s.o.Suite.Unlabel(name))
+	case name == "":
+		return respondDone(w, s.o.Suite.Leave())
+	case hasFailed:
+		q.Wait = 0
+	}
+	o, err := s.o.Suite.EndTest(r.Context(), name, q)
+	if err != nil {
+		return badRequest(err.Error(), "", "")
+	}
+	return writeJSON(w, http.StatusOK, NewVerdict(o.Report, o.Conclusion))
+}
+
+func (s *Server) endSuite(w http.ResponseWriter, r *http.Request) error {
+	isPartial, err := parseBool(r.URL.Query(), "partial")
+	if err != nil {
+		return err
+	}
+	q, err := parseQuestion(w, r.URL.Query())
+	if err != nil {
+		return err
+	}
+	e, err := s.o.Suite.EndSuite(r.Context(), q, !isPartial)
+	if err != nil {
+		return err
+	}
+	var lines strings.Builder
+	for _, remark := range slices.Concat(e.Damage, e.Untested) {
+		fmt.Fprintf(&lines, "fencepost: %s\n", remark)
+	}
+	fmt.Fprintf(&lines, "fencepost: %s\n", e.Summary)
+	return writeJSON(w, http.StatusOK, SuiteEnd{Result: e.Result, OK: e.Result == verdict.ResultPassed, ExitCode: e.ExitCode(), Text: lines.String(), Part: &e.Part})
+}
+
+func (s *Server) includePart(w http.ResponseWriter, r *http.Request) error {
+	const want = "the response to POST /suite/end"
+	body, err := readBody(w, r)
+	if err != nil {
+		return err
+	}
+	var other SuiteEnd
+	if err := json.Unmarshal(body, &other); err != nil {
+		return badRequest("invalid JSON: "+err.Error(), want, "")
+	}
+	if other.Part == nil {
+		return badRequest(`missing field "part"`, want, "")
+	}
+	s.o.Suite.Include(*other.Part)
+	return respondDone(w, nil)
 }
 
 func (s *Server) warnings(w http.ResponseWriter, _ *http.Request) error {
-	all := []string{}
-	if s.o.Suite != nil {
-		all = append(all, s.o.Suite.Warnings()...)
-	}
-	return writeJSON(w, http.StatusOK, all)
+	return writeJSON(w, http.StatusOK, append([]string{}, s.o.Suite.Warnings()...))
 }

@@ -1,7 +1,6 @@
 package web
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -12,7 +11,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/fencepostmq/fencepost/internal/fault"
+	"github.com/fencepostmq/fencepost/internal/suite"
 	"github.com/fencepostmq/fencepost/internal/text"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 )
@@ -31,31 +30,9 @@ type Verdict struct {
 	Needs verdict.Needs `json:"needs,omitzero"` // only if the result is undecided
 }
 
-// A Conclusion is what a run comes to, by its report and by all else that is known of it.
-type Conclusion struct {
-	Result  verdict.Result
-	Unfired []fault.Status // the rules that had to fire
-	Details string         // lines that follow the report
-	Why     string         // a clause that follows the result, or ""
-}
-
-// Conclude returns the conclusion from a report and the rules that never fired.
-func Conclude(r verdict.Report, unfired []fault.Status) Conclusion {
-	c := Conclusion{Result: r.State.Result(), Unfired: unfired}
-	if len(unfired) > 0 {
-		c.Result = verdict.ResultFailed
-	}
-	return c
-}
-
-// Fail makes the run fail, with a line that says why.
-func (c *Conclusion) Fail(line string) {
-	c.Result, c.Details, c.Why = verdict.ResultFailed, c.Details+line+"\n", ""
-}
-
 // NewVerdict returns the verdict. Its text ends with the result.
-func NewVerdict(r verdict.Report, c Conclusion) Verdict {
-	v := Verdict{Report: r, Result: c.Result, OK: c.Result == verdict.ResultPassed, Unfired: []Rule{}, Text: verdict.Text(r, c.Result)}
+func NewVerdict(r verdict.Report, c suite.Conclusion) Verdict {
+	v := Verdict{Report: r, Result: c.Result, OK: c.Result == verdict.ResultPassed, Unfired: []Rule{}, Warnings: c.Warnings, Text: verdict.Text(r, c.Result)}
 	if c.Result == verdict.ResultUndecided {
 		v.Needs = verdict.NeedsOf(r)
 	}
@@ -69,43 +46,6 @@ func NewVerdict(r verdict.Report, c Conclusion) Verdict {
 	}
 	v.Text += "\n"
 	return v
-}
-
-// concludeSoFar returns the conclusion while clients may run.
-func concludeSoFar(r verdict.Report) Conclusion {
-	c := Conclude(r, nil)
-	if slices.ContainsFunc(r.Topics, func(t verdict.Topic) bool { return t.Pending > 0 }) && r.State == verdict.Pending {
-		c.Why = "ask again with --wait 70s, or with --final if all clients have ended"
-	}
-	return c
-}
-
-// concludeFinal returns the conclusion after all clients have ended. The run fails if nothing is stored,
-// unless the number of records was expected.
-func concludeFinal(r verdict.Report, unfired []fault.Status) Conclusion {
-	c := Conclude(r, unfired)
-	switch {
-	case verdict.OnlyConsumed(&r):
-	case len(r.Topics) == 0 && len(r.Ignored) > 0:
-		c.Fail(verdict.AllIgnored)
-	case lacksRecords(&r):
-		c.Fail(cmp.Or(verdict.Denial(&r), "do the clients use this broker?"))
-	case r.Suite != nil: // a test may abort all its transactions on purpose
-	case c.Result == verdict.ResultPassed && !r.Stored():
-		c.Fail(verdict.NothingStored)
-	}
-	return c
-}
-
-// lacksRecords reports whether no record was produced or consumed, and no number of records was expected.
-func lacksRecords(r *verdict.Report) bool {
-	if r.Produced() || verdict.OnlyConsumed(r) {
-		return false
-	}
-	if len(r.Topics) == 0 {
-		return len(r.Ignored) == 0
-	}
-	return !slices.ContainsFunc(r.Topics, func(t verdict.Topic) bool { return t.Expected != nil })
 }
 
 // verdict returns the verdict on all topics or on some, as JSON or as text.
@@ -122,38 +62,16 @@ func (s *Server) verdict(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	language := r.URL.Query().Get("language")
-	if language != "" && !slices.Contains(verdict.Languages(), language) {
-		return badRequest(fmt.Sprintf("invalid language %q", language), "one of "+shortList(verdict.Languages()), "")
-	}
-	if isTest && s.o.Suite != nil {
-		q = verdict.WithSharing(q, s.o.Suite.Sharing())
-	}
-	isIdle := isTest && s.o.Suite != nil && s.isIdleTest()
-	if isIdle {
-		q.Wait, q.Final = 0, false
-	}
-	extendDeadline(w, q.Wait)
-	report, err := s.computeVerdict(r.Context(), q)
+	spell, err := parseLanguage(r.URL.Query())
 	if err != nil {
 		return err
 	}
-	if language != "" {
-		report = verdict.InLanguage(report, language)
+	extendDeadline(w, q.Wait)
+	o, err := s.judge(r.Context(), q, isTest)
+	if err != nil {
+		return err
 	}
-	var v Verdict
-	switch {
-	case isIdle:
-		v = NewVerdict(report, Conclusion{Result: verdict.ResultPassed})
-	case !q.Final:
-		v = NewVerdict(report, concludeSoFar(report))
-	case isTest && s.o.Suite != nil:
-		v = s.testVerdict(report, q.Strict)
-	default:
-		c := concludeFinal(report, s.o.Faults.Unfired())
-		c.EndSuite(&report)
-		v = NewVerdict(report, c)
-	}
+	v := NewVerdict(spell(o.Report), o.Conclusion)
 	for i := range v.Topics {
 		all := &v.Topics[i].Findings
 		*all = (*all)[:min(len(*all), shown)]
@@ -221,20 +139,47 @@ func parseQuery(values url.Values) (q verdict.Query, err error) {
 	return q, nil
 }
 
-// computeVerdict returns an error for a topic without batches, because otherwise a misspelled topic would
+// judge returns an error for a topic without batches, because otherwise a misspelled topic would
 // be reported as exactly once.
-func (s *Server) computeVerdict(ctx context.Context, q verdict.Query) (verdict.Report, error) {
+func (s *Server) judge(ctx context.Context, q verdict.Query, isTest bool) (o suite.Outcome, err error) {
 	s.finish(ctx, q)
-	v, err := s.o.Journal.Verdict(ctx, q)
+	if isTest {
+		o, err = s.o.Suite.Judge(ctx, q)
+	} else {
+		o.Report, err = s.o.Journal.Verdict(ctx, q)
+		o.Conclusion = s.conclude(&o.Report, q.Final)
+	}
 	if err != nil {
-		return v, err
+		return o, err
 	}
 	for _, name := range q.Topics {
-		if !slices.ContainsFunc(v.Topics, func(t verdict.Topic) bool { return t.Name == name }) {
-			return v, unknownTopic(name, s.o.Journal.Topics())
+		if !slices.ContainsFunc(o.Report.Topics, func(t verdict.Topic) bool { return t.Name == name }) {
+			return o, unknownTopic(name, s.o.Journal.Topics())
 		}
 	}
-	return v, nil
+	return o, nil
+}
+
+// conclude returns the conclusion from a report on the whole run.
+func (s *Server) conclude(r *verdict.Report, isFinal bool) suite.Conclusion {
+	if !isFinal {
+		return suite.ConcludeSoFar(*r)
+	}
+	c := suite.ConcludeFinal(*r, s.o.Faults.Unfired())
+	s.o.Suite.ConcludeWhole(&c, r)
+	return c
+}
+
+// parseLanguage returns the function that words a report for the parameter language.
+func parseLanguage(values url.Values) (func(verdict.Report) verdict.Report, error) {
+	language := values.Get("language")
+	if language == "" {
+		return func(r verdict.Report) verdict.Report { return r }, nil
+	}
+	if !slices.Contains(verdict.Languages(), language) {
+		return nil, badRequest(fmt.Sprintf("invalid language %q", language), "one of "+shortList(verdict.Languages()), "")
+	}
+	return func(r verdict.Report) verdict.Report { return verdict.InLanguage(r, language) }, nil
 }
 
 func unknownTopic(name string, known []string) *Error {

@@ -82,8 +82,8 @@ func (s Sharing) attemptsOfHits(all []*batch) (hits [][]*batch) {
 }
 
 // CountHits returns the number of batches that a shared rule has hit, and how many of them were sent again after the last hit.
-func (s Sharing) CountHits(h *facts.History) (hits, retries int) {
-	all := s.attemptsOfHits(batchesOf(h.Deliveries))
+func (s Sharing) CountHits(deliveries []facts.Delivery) (hits, retries int) {
+	all := s.attemptsOfHits(batchesOf(deliveries))
 	for _, attempts := range all {
 		if last := attempts[len(attempts)-1]; !s.Has(last.Rule) {
 			retries++

@@ -23,6 +23,8 @@ type History struct {
 	Ambiguous map[Input]bool
 	// EqualToEarlier has the stored records that equal one from before the start of the broker.
 	EqualToEarlier []EqualToEarlier
+	// Unconfirmed has the records from before the last reset that were stored and not acknowledged, one in each delivery.
+	Unconfirmed []Delivery
 	// NewProducers has the producer ids that were given out since the history began, without a transactional id.
 	NewProducers   map[int64]bool
 	MetadataErrors []MetadataError // the oldest first

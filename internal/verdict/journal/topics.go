@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/verdict"
+	"github.com/fencepostmq/fencepost/internal/verdict/facts"
 	"github.com/fencepostmq/fencepost/internal/wire"
 )
 
@@ -179,6 +180,7 @@ func (j *Journal) deleteTopicLocked(name string) {
 		r.deleted = append(r.deleted, name)
 	}
 	s, log := j.state, j.logs[name]
+	s.history.Unconfirmed = slices.DeleteFunc(slices.Clone(s.history.Unconfirmed), func(d facts.Delivery) bool { return d.Topic.Name == name })
 	if s.lastPartition = nil; log == nil {
 		return
 	}

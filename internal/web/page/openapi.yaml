@@ -61,7 +61,7 @@ paths:
           in: query
           description: With at-least-once, duplicates are reported and do not fail. The default is that of the broker or its scenario.
           schema: {type: string, enum: [exactly-once, at-least-once]}
-        - {name: ignore, in: query, description: "Do not judge the topics that match this pattern, such as *-changelog. May be repeated.", schema: {type: string}}
+        - {name: ignore, in: query, description: "Do not judge the topics that match this pattern, such as *-changelog, or the batches of client=ID. May be repeated.", schema: {type: string}}
         - {name: ordered, in: query, description: Report a changed order of records as a finding instead of a note., schema: {type: boolean, default: false}}
         - {name: strict, in: query, description: "A topic is not_exactly_once if it would be undecided, or has an excused doubt.", schema: {type: boolean, default: false}}
         - {name: language, in: query, description: The advice names the options of a test in this language in place of flags., schema: {type: string, enum: [java, node, python]}}
@@ -246,6 +246,8 @@ paths:
                       closest: topic=orders
     post:
       summary: Add a fault rule
+      parameters:
+        - {name: beside, in: query, description: "The rule is not the running test's own, so it replaces no rule of the suite. A rule that is added outside of tests never does.", schema: {type: boolean}}
       requestBody:
         required: true
         description: One fault rule, as text or as JSON. The Content-Type does not matter.
@@ -730,9 +732,12 @@ paths:
       summary: Begin the next test, and keep all records
       description: |
         For a suite whose tests share their topics. The next verdict is only about later requests, and with `test=true` it also passes without records.
-        The rules of the flags begin again. Other rules stay as they are, and need not fire.
+        The rules of the flags begin again. Other rules stay beside them, and need not fire.
+        If other tests with names are still running, this one shares their verdict. That verdict, and the one on the time between two tests, go to `/suite/end`.
       parameters:
-        - {name: alone, in: query, description: The test gets no rule of the flags., schema: {type: boolean}}
+        - {name: name, in: query, description: "The name of the test, for reports. It is shorter than 64 KiB.", schema: {type: string}}
+        - {name: label, in: query, description: "Only record that the test is running, so that the findings of a verdict with `test=true` can name it.", schema: {type: boolean}}
+        - {name: alone, in: query, description: "The test gets no rule of the flags, and is not judged.", schema: {type: boolean}}
       requestBody:
         description: A scenario that only says what passes, with `expect`, `ignore`, `identity`, `strict`, or the `records` of topics.
         content:
@@ -746,8 +751,45 @@ paths:
     delete:
       summary: End such a test
       description: The time until the next test has its own verdict, with the rules and options of this one. It expects no number of records.
+      parameters:
+        - {name: name, in: query, description: "The test to end and to judge. Without a name, all tests end, and none is judged.", schema: {type: string}}
+        - {name: label, in: query, description: The test began with `label`., schema: {type: boolean}}
+        - {name: failed, in: query, description: "The test has already failed, so don't wait for retries.", schema: {type: boolean}}
+        - {name: wait, in: query, description: "How long a client may still retry, such as `5s`.", schema: {type: string}}
+        - {name: language, in: query, description: Name the options of this package instead of flags., schema: {type: string, enum: [java, node, python]}}
+      responses:
+        "200":
+          description: The verdict on the test. If `ok` is false, fail the test with `text`.
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Verdict"}
+              examples: {idle: {value: {seed: 42, state: exactly_once, topics: [], result: passed, ok: true, unfired: [], text: "no batch was produced\nPASSED\n"}}}
+        "204": {description: Done.}
+        "400": {$ref: "#/components/responses/Bad"}
+  /suite/end:
+    post:
+      summary: End the suite
+      description: |
+        The suite fails for damage that no single test was blamed for. It is undecided if it tested no retry, if no client connected, or if a rule of the flags never fired.
+      parameters:
+        - {name: partial, in: query, description: "Not all tests ran, or some failed. What went untested is then only a warning.", schema: {type: boolean}}
+        - {name: wait, in: query, description: "How long a client may still retry, such as `5s`.", schema: {type: string}}
+        - {name: language, in: query, description: Name the options of this package instead of flags., schema: {type: string, enum: [java, node, python]}}
+      responses:
+        "200":
+          description: Print `text`, and fail the run unless `ok` is true.
+          content: {application/json: {schema: {$ref: "#/components/schemas/SuiteEnd"}, examples: {passed: {value: {result: passed, ok: true, exit_code: 0, text: "fencepost: dropped acks for 6 batches; all 6 were retried; redelivery to consumers was not tested\n", part: {}}}}}}
+        "400": {$ref: "#/components/responses/Bad"}
+  /suite/parts:
+    post:
+      summary: Add the tests of another broker to this suite
+      description: For workers that have a broker each. Send what `/suite/end` of a worker's broker returned.
+      requestBody:
+        content: {application/json: {schema: {$ref: "#/components/schemas/SuiteEnd"}, examples: {passed: {value: {result: passed, ok: true, exit_code: 0, text: "fencepost: dropped acks for 6 batches; all 6 were retried; redelivery to consumers was not tested\n", part: {}}}}}}
       responses:
         "204": {description: Done.}
+        "400": {$ref: "#/components/responses/Bad"}
+        "413": {$ref: "#/components/responses/TooLarge"}
   /warnings:
     get:
       summary: The warnings about all tests so far
@@ -829,6 +871,14 @@ components:
       description: There is no such topic or rule.
       content: {application/json: {schema: {$ref: "#/components/schemas/Error"}, examples: {topic: {value: {error: nothing was produced to topic "order", want: one of "orders", suggestion: orders}}}}}
   schemas:
+    SuiteEnd:
+      type: object
+      properties:
+        result: {type: string, enum: [passed, undecided, failed]}
+        ok: {type: boolean, description: The result is passed.}
+        exit_code: {type: integer, description: "0, 1 for failed, or 3 for undecided."}
+        text: {type: string, description: For people.}
+        part: {type: object, description: For `/suite/parts`. Its fields may change.}
     Cluster:
       type: object
       required: [brokers, partitions]
@@ -902,7 +952,7 @@ components:
                 properties: {name: {type: string}, partitions: {type: integer, minimum: 1}, configs: {type: object}, records: {type: integer, minimum: 0, description: The expected number of records.}}
         faults: {type: array, items: {type: string}}
         expect: {type: string}
-        ignore: {type: [string, array], items: {type: string}, description: Patterns of topics that are not judged.}
+        ignore: {type: [string, array], items: {type: string}, description: "Patterns of topics, or of clients as client=ID, that are not judged."}
         strict: {type: boolean, description: "Every doubt fails the verdict, and so does a probable duplicate."}
         identity: {type: [string, array], items: {type: string}, description: "key, value, header=NAME or field=PATH. After TOPIC: it applies to one topic."}
         broker-config: {type: [string, array], items: {type: string}, description: "NAME=VALUE. The broker has to have been started with it."}
@@ -1220,6 +1270,9 @@ components:
             hits: {type: integer, description: Batches that a shared rule has hit.}
             retries: {type: integer, description: Those of them that their clients have sent again.}
             untested: {type: integer, description: Stored records whose test has ended before a retry.}
+            without_acks: {type: integer, description: Batches with acks=0.}
+            exempt: {type: integer, description: Batches of ignored clients.}
+            spared: {type: integer, description: "Other batches, if no rule hit any."}
         limits: {$ref: "#/components/schemas/Limits"}
     State:
       type: string
@@ -1314,6 +1367,8 @@ components:
         rule: {type: string, description: The fault rule that caused it.}
         advice: {type: string, description: What to do. Empty for a wrong count that other findings explain.}
         guess: {type: boolean, description: "The run may be right, because the finding rests on an assumption. The text then says probably."}
+        tests: {type: array, items: {type: string}, description: The tests that were running when the damage was done.}
+        earlier_tests: {type: array, items: {type: string}, description: Other tests that were running when the record was first sent.}
     Copy:
       type: object
       required: [time, client, connection, partition, offset, producer_id, epoch, sequence, response]

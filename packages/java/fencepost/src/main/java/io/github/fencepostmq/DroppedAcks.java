@@ -28,7 +28,7 @@ final class DroppedAcks {
 
   DroppedAcks(Fencepost broker, boolean dropsAtStart) {
     this.broker = broker;
-    begin(dropsAtStart, null);
+    begin("", dropsAtStart, null);
   }
 
   /** Reports whether the system property is set. {@code java -Dfencepost.drop-acks} gives it an empty value. */
@@ -50,7 +50,8 @@ final class DroppedAcks {
     Scenario ofClass = TestContextAnnotationUtils.findMergedAnnotation(tests, Scenario.class);
     Scenario own = AnnotatedElementUtils.findMergedAnnotation(method, Scenario.class);
     judgeOutsideOfTests(ofClass == null ? "" : ofClass.expect()); // the application has started before the class was known
-    begin(!isExempt(tests) && !AnnotatedElementUtils.hasAnnotation(method, KeepAcks.class), own == null ? ofClass : own);
+    boolean keepsAcks = isExempt(tests) || AnnotatedElementUtils.hasAnnotation(method, KeepAcks.class);
+    begin(tests.getSimpleName() + "." + method.getName(), !keepsAcks, own == null ? ofClass : own);
   }
 
   /** Throws an AssertionError if the test has done damage. A test that has failed anyway does not wait for retries. */
@@ -98,10 +99,11 @@ final class DroppedAcks {
     }
   }
 
-  /** The scenario may be null. */
-  private void begin(boolean dropsAcks, Scenario scenario) {
+  /** The name is empty if no test begins. The scenario may be null. */
+  private void begin(String name, boolean dropsAcks, Scenario scenario) {
     isJudged = false; // if the scenario is invalid
-    broker.request("POST", "/tests?alone=" + !dropsAcks, scenario == null ? "" : Fencepost.yaml(scenario));
+    String query = "alone=" + !dropsAcks + "&name=" + URLEncoder.encode(name, StandardCharsets.UTF_8);
+    broker.request("POST", "/tests?" + query, scenario == null ? "" : Fencepost.yaml(scenario));
     isJudged = dropsAcks && (scenario == null || !scenario.expect().equals(NOTHING));
   }
 

@@ -1,0 +1,174 @@
+// Package suite judges tests that were not written for faults: it gives their brokers the suite's rules, is told when a test begins and
+// ends, and returns the result of each test and of the whole run.
+//
+// RunSuite, the command and the HTTP API only call it, so the same history has the same result through each of them.
+// It knows nothing of test runners, and prints nothing.
+package suite
+
+import (
+	"slices"
+	"sync"
+
+	"github.com/fencepostmq/fencepost/internal/fault"
+	"github.com/fencepostmq/fencepost/internal/verdict"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// maxRemarks is the number of failures outside of tests that a suite lists.
+const maxRemarks = 20
+
+// A Suite is one run of tests, on any number of brokers. It is safe for concurrent use.
+type Suite struct {
+	rules []fault.Rule
+	tally fault.Tally // of the rules that tests share
+
+	mu        sync.Mutex
+	counts    Counts
+	hadClient bool
+	damage    []Remark       // that has failed no test
+	result    verdict.Result // of all such damage, also beyond maxRemarks
+}
+
+// New returns a suite whose tests share these rules.
+func New(rules []fault.Rule) *Suite {
+	s := &Suite{rules: rules, result: verdict.ResultPassed}
+	for _, rule := range rules {
+		s.tally.Record(fault.Status{Rule: rule, NearMiss: "no broker had it: do the tests use Fencepost, without rules of their own?"})
+	}
+	return s
+}
+
+// A Remark is something that the end of a suite has to say. With ResultPassed it is a warning.
+type Remark struct {
+	Result verdict.Result `json:"result"`
+	When   string         `json:"when,omitempty"` // such as "in TestSend", or "" if it is about all tests
+	Text   string         `json:"text"`
+}
+
+func (r Remark) String() string {
+	word := r.Result.Word()
+	if r.Result == verdict.ResultPassed {
+		word = "warning"
+	}
+	if r.When != "" {
+		word += " " + r.When
+	}
+	return word + ": " + r.Text
+}
+
+// Fail adds damage that can fail no test, and so fails the run.
+func (s *Suite) Fail(damage Remark) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.result = verdict.Worse(s.result, damage.Result)
+	if len(s.damage) < maxRemarks {
+		s.damage = append(s.damage, damage)
+	}
+}
+
+// CountTestWithoutRules counts a test that has left the suite, or has a rule of its own instead.
+func (s *Suite) CountTestWithoutRules() { s.recount(Counts{}, Counts{TestsWithoutRules: 1}) }
+
+// recount replaces the counts of a test, whose verdict may be asked for more than once.
+func (s *Suite) recount(before, now Counts) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.counts.add(before, -1)
+	s.counts.add(now, 1)
+}
+
+func (s *Suite) noteClient() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.hadClient = true
+}
+
+// A Part is all that a suite knows. Workers that have a suite each send theirs to one of them.
+type Part struct {
+	Counts    Counts         `json:"counts"`
+	HadClient bool           `json:"had_client"`
+	Rules     []fault.Status `json:"rules"`
+	Damage    []Remark       `json:"damage"`
+}
+
+// Include adds the tests of another suite.
+func (s *Suite) Include(p Part) {
+	s.recount(Counts{}, p.Counts)
+	if p.HadClient {
+		s.noteClient()
+	}
+	for _, status := range p.Rules {
+		s.tally.Record(status)
+	}
+	for _, damage := range p.Damage {
+		s.Fail(damage)
+	}
+}
+
+// An Ending is the result of a suite, apart from that of its tests.
+type Ending struct {
+	Result   verdict.Result
+	Untested []Remark // why the run shows nothing about a rule
+	Summary  string   // the last line
+	Part
+}
+
+// ExitCode returns that of the command for the result.
+func (e Ending) ExitCode() int {
+	return map[verdict.Result]int{verdict.ResultFailed: 1, verdict.ResultUndecided: 3}[e.Result]
+}
+
+// End returns the result. isWhole means that all tests ran and passed. Otherwise a rule may be for a test that did not get so far,
+// and what went untested is only a warning.
+func (s *Suite) End(isWhole bool) Ending {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	e := Ending{Result: s.result, Summary: s.counts.summary(s.rules)}
+	e.Part = Part{Counts: s.counts, HadClient: s.hadClient, Rules: s.tally.Status(), Damage: slices.Clone(s.damage)}
+	weight := verdict.ResultPassed
+	if isWhole {
+		weight = verdict.ResultUndecided
+	}
+	for _, why := range e.whyUntested(isWhole) {
+		e.Untested = append(e.Untested, Remark{Result: weight, Text: why})
+		e.Result = verdict.Worse(e.Result, weight)
+	}
+	return e
+}
+
+// whyUntested returns the reasons why the run shows nothing about a rule.
+func (p *Part) whyUntested(isWhole bool) (reasons []string) {
+	if !p.HadClient && p.Counts.TestsWithoutRules == 0 {
+		if isWhole {
+			reasons = append(reasons, "no client connected, so nothing was tested. Do the tests use Fencepost's address?")
+		}
+		return reasons
+	}
+	if why := p.Counts.whyNoRetry(); why != "" {
+		reasons = append(reasons, why)
+	}
+	// Without any of these, the tests only read or administer, or the reason above says it all.
+	mayHaveWritten := p.Counts.Hits+p.Counts.Spared+p.Counts.TestsWithoutRules > 0
+	for _, status := range p.Rules {
+		if status.Fired == 0 && (mayHaveWritten || !isForProduce(status.Rule)) {
+			reasons = append(reasons, neverFired(status))
+		}
+	}
+	return reasons
+}
+
+func neverFired(status fault.Status) string { return "in all tests, " + status.Report() }
+
+func isForProduce(r fault.Rule) bool { return r.API == int16(kmsg.Produce) }
+
+// ConcludeWhole ends a suite that has one verdict for all its tests. It does nothing if that is the verdict of a single run.
+func (s *Suite) ConcludeWhole(c *Conclusion, r *verdict.Report) {
+	if r.Suite == nil {
+		return
+	}
+	counts := Counts{SuiteCounts: *r.Suite}
+	c.Details += counts.summary(s.rules) + "\n"
+	if why := counts.whyNoRetry(); why != "" && c.Result == verdict.ResultPassed {
+		c.Result, c.Why = verdict.ResultUndecided, why
+	}
+}
