@@ -60,18 +60,6 @@ func TestNackWithAcks1(t *testing.T) {
 	}
 }
 
-// TestErrorAfterNack has a producer that needs Metadata for its retry, and finds an older leader epoch there.
-func TestErrorAfterNack(t *testing.T) {
-	t.Parallel()
-	b := startBroker(t, kafkatest.Topic("orders", 1), kafkatest.Fault("nack after produce"), kafkatest.Fault("error NOT_ENOUGH_REPLICAS before produce nth=2"))
-	client := b.client(t, kgo.MetadataMinAge(10*time.Millisecond))
-	if err := client.ProduceSync(commandtest.Context(t), &kgo.Record{Topic: "orders", Key: []byte("o-1")}).FirstErr(); err != nil {
-		t.Fatal(err)
-	}
-	client.Close()
-	b.checkLogAndVerdict(t, "o-1")
-}
-
 // metadataResponses is a hook that receives a value for each Metadata response, as far as it has capacity.
 type metadataResponses chan struct{}
 

@@ -75,6 +75,29 @@ func TestNackCostsNoWait(t *testing.T) {
 	}, dropAcks)
 }
 
+// After these errors franz-go waits for Metadata, and ignores Metadata that is older than the leader epoch of a nack.
+func TestErrorAfterNack(t *testing.T) {
+	for _, code := range []string{"NOT_ENOUGH_REPLICAS", "NOT_LEADER_OR_FOLLOWER"} {
+		timeOfSend := func(options ...kafkatest.Option) (took time.Duration) {
+			inStockTest(t, func(s stockTest) {
+				producer := s.client()
+				if err := errors.Join(s.send(producer, "o-1", "order"), s.Fault("error "+code+" before produce")); err != nil {
+					s.Fatal(err)
+				}
+				began := time.Now()
+				if err := s.send(producer, "o-2", "order"); err != nil {
+					s.Fatal(err)
+				}
+				took = time.Since(began)
+			}, options...)
+			return took
+		}
+		if usual, afterNack := timeOfSend(), timeOfSend(dropAcks); afterNack > usual+time.Second {
+			t.Errorf("%s: a send takes %s of virtual time after a nack, and otherwise %s", code, afterNack, usual)
+		}
+	}
+}
+
 func TestNackLeavesLeadersAndEpochsUsable(t *testing.T) {
 	b := kafkatest.RunT(t, dropAcks, kafkatest.Brokers(3), kafkatest.Topic("orders", 1))
 	client, err := kgo.NewClient(kgo.SeedBrokers(b.Addr()))
@@ -85,8 +108,8 @@ func TestNackLeavesLeadersAndEpochsUsable(t *testing.T) {
 	if err := client.ProduceSync(t.Context(), &kgo.Record{Topic: "orders"}).FirstErr(); err != nil {
 		t.Fatal(err)
 	}
-	if p := server.Of(b).Backend.Partitions()[0]; p.Leader != 1 || p.LeaderEpoch != 2 {
-		t.Errorf("got %+v, want leader 1 in epoch 2", p)
+	if p := server.Of(b).Backend.Partitions()[0]; p.Leader != 1 || p.LeaderEpoch != 0 {
+		t.Errorf("got %+v, want leader 1 in its first epoch", p)
 	}
 	ask := func(current, epoch int32) kmsg.OffsetForLeaderEpochResponseTopicPartition {
 		req := kmsg.NewPtrOffsetForLeaderEpochRequest()

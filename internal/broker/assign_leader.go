@@ -35,7 +35,7 @@ func (b *Broker) AssignLeader(topic string, number, to int32) (err error) {
 //
 // All other responses and the batches in the log keep the leader's first epoch. A consumer that sees a new epoch discards the records
 // that it has not returned yet, and fetches them again. The verdict cannot tell that from a seek, after which they are processed twice.
-// The producer takes later Metadata for stale, and keeps its leader. That only delays a retry for which franz-go awaits Metadata.
+// The producer takes later Metadata for stale, and keeps its leader. If it needs Metadata for a retry, see ShowEpochsAfterErrors.
 func (b *Broker) Reelect(topic string, number int32) {
 	p := b.topicByName(topic).partition(number)
 	if p == nil {
@@ -45,6 +45,7 @@ func (b *Broker) Reelect(topic string, number int32) {
 	defer b.mu.RUnlock()
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	b.hasReelected.Store(true)
 	p.lead.Store(p.lead.Load().Reelect())
 	p.saveLeaderLocked()
 }

@@ -137,7 +137,7 @@ func (t *topic) metadata(alive cluster.Set) kmsg.MetadataResponseTopic {
 		p := &resp.Partitions[i]
 		p.Default()
 		lead := t.allPartitions()[i].lead.Load()
-		p.Partition, p.Leader, p.LeaderEpoch = int32(i), lead.Leader, lead.FirstEpoch()
+		p.Partition, p.Leader, p.LeaderEpoch = int32(i), lead.Leader, max(lead.FirstEpoch(), t.allPartitions()[i].shownEpoch.Load())
 		p.Replicas, p.ISR, p.OfflineReplicas = lead.Replicas, lead.ISR, lead.Offline(alive)
 		if lead.Leader == cluster.NoLeader {
 			p.ErrorCode = kerr.LeaderNotAvailable.Code

@@ -27,7 +27,7 @@ type Partition struct {
 	Reelections int32 // how many of the last epochs the leader has begun without losing the partition in between
 }
 
-// FirstEpoch returns the epoch in which the leader took over. Only Produce responses show a later one.
+// FirstEpoch returns the epoch in which the leader took over. Consumers usually see no later one.
 func (p *Partition) FirstEpoch() int32 { return p.Epoch - p.Reelections }
 
 // Reelect returns the partition with the same leader in a new epoch.

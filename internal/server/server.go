@@ -92,7 +92,7 @@ func New(c *Config) (_ *Server, err error) {
 	s.Positions = admin.NewPositions(s.Intercept)
 	handler = s.Usage.observe(s.Positions)
 	if memory, err := s.Backend.Memory("a restart"); err == nil { // a real cluster keeps its ids
-		handler = memory.NoticeUnknownIDs(handler)
+		handler = memory.NoticeUnknownIDs(memory.ShowEpochsAfterErrors(handler))
 	}
 	handler = fetchsession.New(handler, s.Backend.TopicName)
 	if c.SASL {
