@@ -14,7 +14,7 @@ from pathlib import Path
 from typing import Any
 from urllib.parse import quote, urlencode
 
-from fencepost import _records
+from fencepost import _labels, _records
 from fencepost._records import Record
 from fencepost._sweep import sweep
 
@@ -38,8 +38,9 @@ def run(*faults: str, flags: Iterable[str] = (), **scenario: Any) -> Iterator[Fe
     """
     with contextlib.closing(Fencepost(*_start_arguments(flags, scenario))) as broker:
         broker._reset("/scenario?scope=suite", faults, scenario)
-        yield broker
-        broker._check_at_end()
+        with _labels.labeled(broker):
+            yield broker
+            broker._check_at_end()
 
 
 def _start_arguments(flags: Iterable[str], scenario: dict[str, Any]) -> tuple[int | None, int | None, tuple[str, ...], bool]:
@@ -47,6 +48,11 @@ def _start_arguments(flags: Iterable[str], scenario: dict[str, Any]) -> tuple[in
     configs = scenario.get("broker_config", ())
     config_flags = [f"--broker-config={setting}" for setting in ([configs] if isinstance(configs, str) else configs)]
     return scenario.get("brokers"), scenario.get("seed"), (*flags, *config_flags), scenario.get("registry", False)
+
+
+def _in_sweep() -> bool:
+    """Reports whether this process runs under the command `fencepost sweep`."""
+    return bool(os.environ.get("FENCEPOST_CELL") and os.environ.get("FENCEPOST_HTTP"))
 
 
 class Fencepost:
@@ -72,7 +78,7 @@ class Fencepost:
 
     def __init__(self, brokers: int | None = None, seed: int | None = None, flags: Iterable[str] = (), registry: bool = False) -> None:
         self.check_failed = self._expects_nothing = False
-        self._in_sweep = bool(os.environ.get("FENCEPOST_CELL") and os.environ.get("FENCEPOST_HTTP"))
+        self._in_sweep = _in_sweep()
         if self._in_sweep:
             if os.environ.get("PYTEST_XDIST_WORKER"):
                 raise FencepostError("under a sweep all tests have one broker, so they cannot run at the same time: use pytest -n 0")
@@ -192,17 +198,7 @@ class Fencepost:
 
     def request(self, method: str, path: str, body: str = "", timeout: float = 60) -> Any:
         """Sends a request to the HTTP API, see `fencepost docs http`. Returns the JSON of the response."""
-        address = self.http.removeprefix("http://")
-        with contextlib.closing(http.client.HTTPConnection(address, timeout=timeout)) as connection:
-            try:
-                connection.request(method, path, body.encode())
-                response = connection.getresponse()
-                result = json.loads(response.read() or "null")
-            except (OSError, http.client.HTTPException) as e:
-                raise FencepostError(f"the broker does not respond: {e}") from None
-        if response.status >= 400:
-            raise FencepostError(result["text"])
-        return result
+        return _request(self.http, method, path, body, timeout)
 
     def has_ended(self) -> bool:
         """Reports whether the broker has ended, for example because it was killed."""
@@ -226,6 +222,20 @@ class Fencepost:
         if os.name != "nt":
             self._process.terminate()  # a forked child may keep standard input open
         self._process.communicate()  # closes standard input
+
+
+def _request(url: str, method: str, path: str, body: str = "", timeout: float = 60) -> Any:
+    address = url.removeprefix("http://")
+    with contextlib.closing(http.client.HTTPConnection(address, timeout=timeout)) as connection:
+        try:
+            connection.request(method, path, body.encode())
+            response = connection.getresponse()
+            result = json.loads(response.read() or "null")
+        except (OSError, http.client.HTTPException) as e:
+            raise FencepostError(f"the broker does not respond: {e}") from None
+    if response.status >= 400:
+        raise FencepostError(result["text"])
+    return result
 
 
 def binary() -> str:

@@ -1,4 +1,4 @@
-"""The fixture and the marker fencepost for pytest."""
+"""The fixture and the marker fencepost for pytest, and the option --drop-acks."""
 
 from __future__ import annotations
 
@@ -7,12 +7,33 @@ from typing import Any
 
 import pytest
 
-from fencepost import Fencepost, FencepostError, _start_arguments
+from fencepost import Fencepost, FencepostError, _drop_acks, _labels, _start_arguments
 
 BROKER = pytest.StashKey[Fencepost]()
 
 
+def pytest_addoption(parser: pytest.Parser) -> None:
+    parser.getgroup("fencepost").addoption(
+        "--drop-acks",
+        action="store_true",
+        help="start a Kafka broker, set KAFKA_BOOTSTRAP_SERVERS, drop the first ack of each batch, "
+        "and fail each test that then duplicates or loses a record",
+    )
+    parser.addini("fencepost_flags", "further flags for the broker of --drop-acks, such as --topic=orders:3", type="args")
+
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_load_initial_conftests(early_config: pytest.Config) -> None:
+    """Starts the broker before a conftest.py, or a plugin such as pytest-django, imports code that reads its address."""
+    if early_config.known_args_namespace.drop_acks:
+        _drop_acks.start(early_config)
+
+
 def pytest_configure(config: pytest.Config) -> None:
+    if config.option.drop_acks:
+        _drop_acks.start(config)  # if a conftest.py has loaded this plugin, the hook above did not run
+    config.addinivalue_line("markers", "keep_acks: under --drop-acks, this test keeps its acks and is not judged")
+    config.addinivalue_line("markers", "drop_acks(expect, ignore, identity, strict): under --drop-acks, change what passes in this test")
     config.addinivalue_line(
         "markers",
         "fencepost(*faults, topics=[], flags=[], **scenario): run the test with a Kafka broker that has these fault rules and topics, "
@@ -55,6 +76,12 @@ def _fencepost_marker(request: pytest.FixtureRequest) -> None:
     """Gives a broker also to a test that has the marker and not the fixture."""
     if request.node.get_closest_marker("fencepost"):
         request.getfixturevalue("fencepost")
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_runtest_protocol(item: pytest.Item) -> Generator[None, Any, Any]:
+    with _labels.running(item.nodeid):
+        return (yield)
 
 
 @pytest.hookimpl(wrapper=True)
