@@ -2,7 +2,7 @@
 const { spawn } = require('node:child_process')
 const { once } = require('node:events')
 const { existsSync } = require('node:fs')
-const http = require('node:http')
+const { request: httpRequest } = require('node:http') // before a test replaces it, as nock does
 const { createInterface } = require('node:readline')
 const { text } = require('node:stream/consumers')
 const { encode, StoredRecord } = require('./records.js')
@@ -181,7 +181,7 @@ class Fencepost {
   }
 
   async request(method, path, body) {
-    const request = http.request(this.http + path, { method, agent: false }) // the first fetch of a process takes longer
+    const request = httpRequest(this.http + path, { method, agent: false }) // the first fetch of a process takes longer
     request.end(body)
     const [response] = await once(request, 'response').catch((cause) => {
       throw new Error(`the broker does not respond: ${cause.message}`, { cause })
