@@ -28,6 +28,9 @@ var ignoredInSuite = []string{"*-changelog", "client=fixtures"}
 func playSteps(addr, steps string) error {
 	plain := kgo.DisableIdempotentWrite()
 	for step := range strings.FieldsSeq(steps) {
+		if strings.HasSuffix(step, "-consumer") {
+			return consumeOrder(addr, step == "robust-consumer")
+		}
 		client, err := kgo.NewClient(append([]kgo.Opt{kgo.SeedBrokers(addr), kgo.AllowAutoTopicCreation(), kgo.DefaultProduceTopic("orders")}, map[string][]kgo.Opt{
 			"plain":     {plain},
 			"acks-0":    {plain, kgo.RequiredAcks(kgo.NoAck())},
@@ -84,7 +87,7 @@ func runAsSuite(steps string) int {
 // ask sends a request to the HTTP API, and returns the JSON of its response, if that has any.
 func ask[T any](t *testing.T, b *ruleBroker, method, path, body string) (result T) {
 	t.Helper()
-	request, err := http.NewRequestWithContext(t.Context(), method, b.url+path, strings.NewReader(body))
+	request, err := http.NewRequestWithContext(commandtest.Context(t), method, b.url+path, strings.NewReader(body))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -116,10 +119,11 @@ func TestSuiteThroughEachEntrance(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+	// A verdict that waits for no reason does not end before the test's timeout.
 	inOneTest := func(t *testing.T, b *ruleBroker, steps string) (web.Verdict, web.SuiteEnd) {
 		ask[any](t, b, "POST", "/tests?name=first", "")
 		play(t, b, steps)
-		return ask[web.Verdict](t, b, "DELETE", "/tests?name=first&wait=1m", ""), ask[web.SuiteEnd](t, b, "POST", "/suite/end?wait=1m", "")
+		return ask[web.Verdict](t, b, "DELETE", "/tests?name=first&wait=1h", ""), ask[web.SuiteEnd](t, b, "POST", "/suite/end?wait=1m", "")
 	}
 	entrances := map[string]func(t *testing.T, steps string) (verdict.Result, string){
 		"RunSuite": func(t *testing.T, steps string) (verdict.Result, string) { return ofProcess(t, steps, os.Args[0]) },

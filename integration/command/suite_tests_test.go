@@ -145,6 +145,13 @@ func TestTestsThatOverlap(t *testing.T) {
 				t.Errorf("want %s:\n%s", want, end.Text)
 			}
 			savedtext.Check(t, "", end.Text)
+
+			b.begin(t, "of-the-next-run")
+			b.play(t, "idempotent")
+			b.end(t, "of-the-next-run")
+			if again := ask[web.SuiteEnd](t, b, "POST", "/suite/end", ""); !again.OK || again.Part.Counts.Hits != 1 {
+				t.Errorf("the next run has inherited something:\n%s", again.Text)
+			}
 		})
 	}
 }

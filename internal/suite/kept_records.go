@@ -58,6 +58,11 @@ func (m *Member) Begin(ctx context.Context, test Test) error {
 	if hasJoined, err := m.joinRunning(test); hasJoined || err != nil {
 		return err
 	}
+	m.mu.Lock()
+	if m.kept.hasSuiteEnded { // a runner in watch mode runs its tests again
+		m.restart()
+	}
+	m.mu.Unlock()
 	when := "between two tests"
 	if test.Name != "" {
 		when = fmt.Sprintf("before test %q", test.Name)
@@ -166,6 +171,8 @@ func (m *Member) EndSuite(ctx context.Context, q Question, isWhole bool) (Ending
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.recordLocked()
+	m.timeline.endAll()
+	m.beginVerdictLocked(m.server.Journal.Criteria(), nil)
 	m.isUnread, m.kept.hasSuiteEnded = false, true
 	return m.End(isWhole), nil
 }

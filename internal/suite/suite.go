@@ -77,6 +77,13 @@ func (s *Suite) recount(before, now Counts) {
 	s.counts.add(now, 1)
 }
 
+// restart forgets the counts and the damage of a run that has ended.
+func (s *Suite) restart() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.counts, s.damage, s.result = Counts{}, nil, verdict.ResultPassed
+}
+
 func (s *Suite) noteClient() {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -107,7 +107,9 @@ func (r *Report) MarkIncomplete() {
 func (r *Report) Summarize() {
 	r.State = ExactlyOnce
 	caughtUp := OnlyConsumed(r) && !slices.ContainsFunc(r.Groups, func(g Group) bool { return g.Lag > 0 })
-	if len(r.Topics) == 0 && !r.final && !caughtUp || r.incomplete {
+	hasOnlyIgnored := r.Suite != nil && len(r.Ignored) > 0 // usual in a suite, and no reason to wait for other records
+	awaitsRecords := len(r.Topics) == 0 && !r.final && !caughtUp && !hasOnlyIgnored
+	if awaitsRecords || r.incomplete {
 		r.State = Pending
 	}
 	for i := range r.Topics {
