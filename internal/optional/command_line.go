@@ -29,9 +29,10 @@ func commandLine(s *server.Server) []string {
 			}
 		})
 	}
-	if s.Config.DropsAcks {
-		words, rules = append(words, "--drop-acks"), append(rules, s.Config.SharedRules()...)
+	if s.Config.DropsAcks && s.Config.Flags == nil { // else it is one of the flags
+		words = append(words, "--drop-acks")
 	}
+	rules = append(rules, sharedInRepeat(s)...)
 	for _, f := range s.Faults.Status() {
 		text := f.Rule.String()
 		if i := slices.IndexFunc(rules, func(r fault.Rule) bool { return r.String() == text }); i >= 0 {
@@ -41,4 +42,13 @@ func commandLine(s *server.Server) []string {
 		}
 	}
 	return append(words, "--", "YOUR-PROGRAM")
+}
+
+// sharedInRepeat returns the rules that --drop-acks adds to the command. A rule from the page replaces none of them in this run,
+// but it does as a flag, so the command has to name those.
+func sharedInRepeat(s *server.Server) []fault.Rule {
+	own := s.Faults.OwnStatus()
+	return slices.DeleteFunc(s.Config.SharedRules(), func(shared fault.Rule) bool {
+		return slices.ContainsFunc(own, func(f fault.Status) bool { return fault.Replaces(f.Rule, shared) })
+	})
 }
