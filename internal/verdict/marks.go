@@ -14,6 +14,7 @@ type Remark struct {
 	Finding Kind
 	Copies  int // how often a duplicated record is stored
 	Doubt   DoubtKind
+	IsFirst bool // for DoubtEqual: no equal record is stored before it
 }
 
 // A Mark is a remark about some records of a batch.
@@ -34,6 +35,8 @@ type Delivery struct {
 // Marks says which records of a topic are behind its findings, its doubts and its pending count. Unlike Topic.Findings, it has all of them.
 type Marks struct {
 	Topic facts.Topic
+	// Awaited is the number of records that only a final verdict judges. In a suite, it may be more than Topic.Pending.
+	Awaited int
 
 	// Records in the log are found by their offsets, because the history may have joined their batches.
 	stored   map[int32]map[Remark]*facts.Spans
@@ -57,7 +60,10 @@ func MarksOf(t *Topic) *Marks { return t.marks }
 
 // newMarks marks only the doubts that the report lists.
 func newMarks(topic facts.Topic, found *check.Topic, doubts []Doubt) *Marks {
-	m := &Marks{Topic: topic, stored: map[int32]map[Remark]*facts.Spans{}, unstored: map[deliveryKey]map[Remark]int{}, inBatch: map[position]map[Remark]int{}}
+	m := &Marks{
+		Topic: topic, Awaited: found.Pending,
+		stored: map[int32]map[Remark]*facts.Spans{}, unstored: map[deliveryKey]map[Remark]int{}, inBatch: map[position]map[Remark]int{},
+	}
 	for _, f := range found.Findings {
 		r := Remark{Finding: Kind(f.Kind)}
 		if r.Finding.duplicates() {
@@ -78,6 +84,10 @@ func newMarks(topic facts.Topic, found *check.Topic, doubts []Doubt) *Marks {
 	}
 	for _, d := range doubts {
 		about, r := found.Doubts[string(d.Kind)], Remark{Doubt: d.Kind}
+		if d.Kind == DoubtEqual {
+			m.markEqual(about.Intents)
+			continue
+		}
 		for _, x := range about.Intents {
 			m.markIntent(x, r)
 		}
@@ -86,6 +96,17 @@ func newMarks(topic facts.Topic, found *check.Topic, doubts []Doubt) *Marks {
 		}
 	}
 	return m
+}
+
+// markEqual marks the stored ones of some equal records, and tells the first of each value from its repeats.
+func (m *Marks) markEqual(all []check.Intent) {
+	all = slices.DeleteFunc(slices.Clone(all), func(x check.Intent) bool { return len(x.Stored()) == 0 })
+	slices.SortStableFunc(all, func(x, y check.Intent) int { return x[0].First().Compare(&y[0].First().Exchange) })
+	seen := map[uint64]bool{}
+	for _, x := range all {
+		m.markIntent(x, Remark{Doubt: DoubtEqual, IsFirst: !seen[x[0].Hash]})
+		seen[x[0].Hash] = true
+	}
 }
 
 func (m *Marks) markIntent(x check.Intent, r Remark) {
@@ -141,7 +162,7 @@ func (m *Marks) On(deliveries ...Delivery) (all []Mark) {
 		}
 	}
 	slices.SortFunc(all, func(a, b Mark) int {
-		return cmp.Or(cmp.Compare(a.rank(), b.rank()), cmp.Compare(a.Doubt, b.Doubt), cmp.Compare(b.Copies, a.Copies))
+		return cmp.Or(cmp.Compare(a.rank(), b.rank()), cmp.Compare(a.Doubt, b.Doubt), cmp.Compare(b.Copies, a.Copies), cmp.Compare(DoubtText(a), DoubtText(b)))
 	})
 	return all
 }
@@ -172,12 +193,16 @@ func IsFullyMarked(t *Topic) bool {
 	return !t.incomplete && len(t.Limits) == 0 && t.Totals[WrongCount] == 0
 }
 
-// DoubtText says what a doubt of a kind is about, for a number of records. The number has to precede it.
-func DoubtText(kind DoubtKind, records int) string {
+// DoubtText says what the doubt of a mark is about. The number of records has to precede it.
+func DoubtText(m Mark) string {
 	for _, t := range doubtTexts {
-		if t.kind == kind {
-			return choose(records, t.one, t.many) + " " + t.rest
+		if t.kind != m.Doubt {
+			continue
 		}
+		if m.IsFirst {
+			t.rest = "a later one: on purpose, or written twice?"
+		}
+		return choose(m.Records, t.one, t.many) + " " + t.rest
 	}
 	return ""
 }

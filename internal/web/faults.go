@@ -22,6 +22,7 @@ type Rule struct {
 	Description string `json:"description"`
 	Name        string `json:"name,omitempty"`
 	Observer    bool   `json:"observer,omitempty"` // it only counts requests, and is no fault
+	Shared      bool   `json:"shared,omitempty"`   // it is a rule of the suite; only in GET /faults
 	Seen        int    `json:"seen"`               // requests of its API
 	Matched     int    `json:"matched"`            // of Seen, the requests that the rule matches
 	Fired       int    `json:"fired"`
@@ -41,9 +42,15 @@ func ruleOf(s fault.Status) Rule {
 }
 
 func (s *Server) listFaults(w http.ResponseWriter, _ *http.Request) error {
-	rules := []Rule{}
+	rules, own := []Rule{}, map[string]int{}
+	for _, st := range s.o.Faults.OwnStatus() {
+		own[st.Rule.String()]++
+	}
 	for _, st := range s.o.Faults.Status() {
-		rules = append(rules, ruleOf(st))
+		r := ruleOf(st)
+		r.Shared = !r.Observer && own[r.Text] == 0 // of equal rules, that of the suite is the last
+		own[r.Text]--
+		rules = append(rules, r)
 	}
 	return writeJSON(w, http.StatusOK, rules)
 }

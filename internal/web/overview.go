@@ -3,9 +3,8 @@ package web
 import (
 	"net/http"
 	"net/url"
-	"strings"
 
-	"github.com/fencepostmq/fencepost/internal/suite"
+	"github.com/fencepostmq/fencepost/internal/fault"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/fencepostmq/fencepost/internal/web/overview"
 )
@@ -25,19 +24,31 @@ func (s *Server) overview(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	c := s.conclude(&in.Report, q.Final)
-	return writeJSON(w, http.StatusOK, overview.New(in, c.Result, failuresOf(c), parts))
+	return writeJSON(w, http.StatusOK, overview.New(in, s.runOf(&in.Report, q.Final), parts))
 }
 
-// failuresOf returns the reasons for a failure that are not in the report.
-func failuresOf(c suite.Conclusion) (all []string) {
-	for _, st := range c.Unfired {
-		all = append(all, st.Report())
+// runOf returns what is known of the run besides its report.
+func (s *Server) runOf(r *verdict.Report, isFinal bool) *overview.Run {
+	o := s.o.Suite.Outlook(r)
+	run := &overview.Run{
+		Result: s.conclude(r, isFinal).Result, IsFinal: isFinal, Untested: o.Untested,
+		DropsAcks: o.DropsAcks, IsInForce: o.IsInForce, Summary: o.Summary, Ignore: s.o.Journal.Criteria().Ignore, FiresAfter: firesAfter,
 	}
-	if c.Details != "" {
-		all = append(all, strings.TrimSpace(c.Details))
+	for _, status := range o.Unfired {
+		run.Failures = append(run.Failures, status.Report())
 	}
-	return all
+	if o.Failure != "" && (isFinal || r.State.Passed()) { // else the records may be on their way
+		run.Failures = append(run.Failures, o.Failure)
+	}
+	for _, remark := range o.Damage {
+		run.Earlier = append(run.Earlier, overview.Damage(remark))
+	}
+	return run
+}
+
+func firesAfter(rule string) bool {
+	r, err := fault.Parse(rule)
+	return err == nil && r.Phase == fault.After
 }
 
 func parseOverviewQuery(values url.Values) (q verdict.Query, parts overview.Query, err error) {

@@ -43,7 +43,7 @@ func TestOverviewOfFailedRun(t *testing.T) {
 	h.addRule("disconnect after produce topic=order")
 	h.produce(batch{topic: "orders", records: 1})
 	o := decode[overview.Overview](t, h.get("/overview?final=true"))
-	if o.Headline.Look != "bad" || !strings.Contains(o.Meaning, "disconnect after produce topic=order") {
-		t.Errorf("got %v: %s", o.Headline, o.Meaning)
+	if o.Headline.Look != "bad" || len(o.Todo) != 1 || !strings.Contains(o.Todo[0].Text, "disconnect after produce topic=order") {
+		t.Errorf("got %v: %v", o.Headline, o.Todo)
 	}
 }

@@ -34,6 +34,7 @@ func TestPageWithClients(t *testing.T) {
 		{"a share group", testShareGroup},
 		{"group that skips", testSkipped},
 		{"command", testCommand},
+		{"command of a suite", testCommandOfSuite},
 		{"groups of a stopped broker", testStoppedGroups},
 	} {
 		t.Run(c.name, func(t *testing.T) { c.test(&page{Browser: browser, t: t}) })
@@ -54,11 +55,15 @@ func (p *page) check(err error) {
 }
 
 func (p *page) start(options ...kafkatest.Option) {
+	p.startBroker(options...)
+	p.Visit(p.t, "http://"+p.broker.HTTPAddr())
+}
+
+func (p *page) startBroker(options ...kafkatest.Option) {
 	b, err := kafkatest.Run(append(options, fencepost.HTTP("127.0.0.1:0"))...)
 	p.check(err)
 	p.t.Cleanup(func() { b.Close() })
 	p.broker = b
-	p.Visit(p.t, "http://"+b.HTTPAddr())
 }
 
 func (p *page) client(options ...kgo.Opt) *kgo.Client {

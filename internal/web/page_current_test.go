@@ -57,6 +57,7 @@ func testNeverHandled(p *page) {
 	p.sendPipelined("o-2")
 	p.Await(`document.querySelector("#open-topics .findings")?.innerText.includes("stored again")`)
 	p.Await(`((text) => text.includes("The broker did not see the record") && !text.includes("not committed"))(document.querySelector("#open-topics .findings").innerText)`)
+	p.Says("lost request", "#open-topics .attempt:has(.there.lost) :is(.there, .broker)", 2)
 }
 
 func testSearchFollows(p *page) {

@@ -32,6 +32,10 @@ func TestPageAgreesWithVerdict(t *testing.T) {
 		{"a search while a transaction ends", testSearchFollows},
 		{"a new verdict while a group reads", testNewVerdict},
 		{"older batches", testOlderBatches},
+		{"a rule beside those of the suite", testRuleBesideSuite},
+		{"a rule that never fired", testUnfiredRule},
+		{"a suite without acks", testFinalOfSuite},
+		{"equal values of two producers", testEqualValues},
 	} {
 		t.Run(c.name, func(t *testing.T) { c.test(&page{Browser: browser, t: t}) })
 	}

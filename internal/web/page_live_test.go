@@ -63,11 +63,11 @@ func testDoubleClick(t *testing.T, b *browser) {
 	h.addRule("drop after fetch name=first")
 	run[any](b, `document.getElementById("rule").value = "drop after produce"; for (const _ of [1, 2]) document.querySelector(arguments[0]).click()`, add)
 	b.await(`document.getElementById("rule").value === ""`)
-	sent("POST /faults")
+	sent("POST /faults?beside=true")
 
 	run[any](b, `document.getElementById("rule").value = "drop before produce"`)
 	doubleClick(add, fmt.Sprintf(`%s === 3`, ruleCount))
-	sent("POST /faults")
+	sent("POST /faults?beside=true")
 
 	doubleClick("#rules [data-do=remove-rule]", fmt.Sprintf(`%s === 2`, ruleCount))
 	sent("DELETE /faults/first")

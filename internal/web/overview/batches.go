@@ -51,9 +51,10 @@ type RowAttempt struct {
 
 // Featured is the batch that the first screen draws.
 type Featured struct {
-	Key     string   `json:"key"`
-	Title   string   `json:"title"`
-	Picture *Picture `json:"picture"`
+	Key      string   `json:"key"`
+	Title    string   `json:"title"`
+	Picture  *Picture `json:"picture"`
+	IsFolded bool     `json:"folded,omitempty"` // it is a duplicate, and the findings already draw those
 }
 
 // A batch has the events of all attempts to write it.
@@ -82,13 +83,17 @@ type batches struct {
 	all      []batch // the oldest first
 	accepted map[source][]*journal.Event
 	inTopic  map[*verdict.Topic][]*journal.Event
+	lostAt   map[int64]time.Time // by connection: when it first lost a response
 }
 
 func newBatches(in *journal.Inspection) *batches {
-	s := &batches{Inspection: in, accepted: map[source][]*journal.Event{}, inTopic: map[*verdict.Topic][]*journal.Event{}}
+	s := &batches{Inspection: in, accepted: map[source][]*journal.Event{}, inTopic: map[*verdict.Topic][]*journal.Event{}, lostAt: map[int64]time.Time{}}
 	index := map[batchID]int{}
 	for i := range in.Events {
 		e := &in.Events[i]
+		if _, isKnown := s.lostAt[e.Connection]; !isKnown && e.Response.Lost() {
+			s.lostAt[e.Connection] = e.Time
+		}
 		if e.Kind != journal.KindBatch {
 			s.all = append(s.all, batch{e})
 			continue
@@ -184,7 +189,8 @@ func (s *batches) row(b batch) Row {
 	if first.Kind == journal.KindBatch {
 		f = s.fateOf(b)
 		r.Name, r.Records, r.Transaction, r.Remark = partitionOf(first), recordsOf(first), f.transaction, f.remark()
-		r.Picture, r.CanFeature = s.picture(b, f), lastRemarkable(b) != nil
+		remarkable, _ := s.remarkable(b)
+		r.Picture, r.CanFeature = s.picture(b, f), remarkable != nil
 	} else {
 		r.Name, r.Rules = first.API, first.Rules
 	}
@@ -211,38 +217,55 @@ var titles = map[journal.Outcome]string{
 	journal.Duplicate:  "A batch was sent again, and the broker recognized it",
 }
 
-// lastRemarkable returns the last attempt with a title, or nil.
-func lastRemarkable(b batch) *journal.Event {
+// remarkable returns the last attempt for which a batch is featured, and its title. It returns nil if there is none.
+func (s *batches) remarkable(b batch) (_ *journal.Event, title string) {
 	for _, e := range slices.Backward(b) {
 		if titles[e.Result.Outcome] != "" {
-			return e
+			return e, titles[e.Result.Outcome]
 		}
 	}
-	return nil
+	last := b[len(b)-1]
+	if last.Kind != journal.KindBatch {
+		return nil, ""
+	}
+	// The retry of a record may be in another batch, so only the marks show it.
+	marks := s.Marks(b...)
+	at := slices.IndexFunc(marks, func(m verdict.Mark) bool { return m.Copies > 1 })
+	switch {
+	case at >= 0 && marks[at].Finding == verdict.ProbablyDuplicated:
+		return last, "A record was probably sent again, and stored again"
+	case at >= 0:
+		return last, "A record was sent again, and stored again"
+	case len(b) > 1:
+		return last, "A batch was sent again"
+	}
+	return nil, ""
 }
 
 // featured returns the retry, gap or fenced batch with a key, or else the newest one. It returns nil if there is none.
 func (s *batches) featured(key string) *Featured {
 	var found batch
 	var last *journal.Event
-	for _, b := range s.all {
-		e := lastRemarkable(b)
-		if e == nil {
+	title, isChosen := "", false
+	for _, b := range slices.Backward(s.all) {
+		isChosen = key != "" && b.key() == key
+		isNewer := func(e *journal.Event) bool { return last == nil || e.Number > last.Number }
+		if !isChosen && !slices.ContainsFunc(b, isNewer) {
 			continue
 		}
-		if key != "" && b.key() == key {
-			found, last = b, e
-			break
+		e, its := s.remarkable(b)
+		if e == nil || !isChosen && !isNewer(e) {
+			continue
 		}
-		if last == nil || e.Number > last.Number {
-			found, last = b, e
+		found, last, title = b, e, its
+		if isChosen {
+			break
 		}
 	}
 	if found == nil {
 		return nil
 	}
 	f := s.fateOf(found)
-	title := titles[last.Result.Outcome]
 	wasLost := slices.ContainsFunc(found, func(e *journal.Event) bool { return e.Response.Lost() })
 	switch {
 	case last.Result.Outcome != journal.Duplicate:
@@ -251,5 +274,6 @@ func (s *batches) featured(key string) *Featured {
 	case wasLost && f.isOnce && len(f.marks) == 0 && s.Report.State == verdict.ExactlyOnce:
 		title = "A response was lost, and nothing was stored twice"
 	}
-	return &Featured{Key: found.key(), Title: title, Picture: s.picture(found, f)}
+	_, isDuplicate := f.duplicate()
+	return &Featured{Key: found.key(), Title: title, Picture: s.picture(found, f), IsFolded: isDuplicate && !isChosen}
 }

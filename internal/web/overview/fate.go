@@ -119,7 +119,7 @@ func (f *fate) silence() string {
 // sentence describes one mark.
 func (f *fate) sentence(m verdict.Mark, b batch) string {
 	if m.Doubt != "" {
-		sentence := fmt.Sprintf("A doubt: %d %s", m.Records, verdict.DoubtText(m.Doubt, m.Records))
+		sentence := fmt.Sprintf("A doubt: %d %s", m.Records, verdict.DoubtText(m))
 		if strings.HasSuffix(sentence, "?") {
 			return sentence
 		}

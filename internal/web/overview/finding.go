@@ -12,6 +12,9 @@ import (
 // notVisible is the outcome of a recalled attempt without an offset. A finding does not say whether it was stored and aborted.
 const notVisible journal.Outcome = "not_visible"
 
+// lostBehind is the outcome of a recalled attempt that the broker never read, because its connection ended at an earlier request.
+const lostBehind journal.Outcome = "lost_behind"
+
 // isRecalled reports whether an event was made from a finding's copy. It has only that record, and names no broker.
 func isRecalled(e *journal.Event) bool { return e.Number == 0 }
 
@@ -28,8 +31,12 @@ func (s *batches) pictureOfFinding(t *verdict.Topic, finding *verdict.Finding) *
 			continue
 		}
 		e := recall(t.Name, &c, attempts)
-		if e.Result.Outcome == notVisible && s.hasEventsSince(t, c.Time) {
-			e.Result.Outcome = journal.NotReceived // for example, it was pipelined behind a request whose connection was closed
+		switch {
+		case e.Result.Outcome != notVisible:
+		case s.isBehindLost(e):
+			e.Result.Outcome = lostBehind
+		case s.hasEventsSince(t, c.Time):
+			e.Result.Outcome = journal.NotReceived // for example, the broker crashed before it read the request
 		}
 		attempts = append(attempts, e)
 	}
@@ -46,6 +53,12 @@ func (s *batches) pictureOfFinding(t *verdict.Topic, finding *verdict.Finding) *
 		p.Caption = fmt.Sprintf("This is the batch of the first of these %d records.", finding.Records)
 	}
 	return p
+}
+
+// isBehindLost reports whether a request got no response, like an earlier one on its connection.
+func (s *batches) isBehindLost(e *journal.Event) bool {
+	at, isKnown := s.lostAt[e.Connection]
+	return isKnown && e.Response.Lost() && !e.Time.Before(at)
 }
 
 // hasEventsSince reports whether no event of a topic has been forgotten since a time. A request without an event was then never handled.

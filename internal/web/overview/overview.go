@@ -1,6 +1,7 @@
 // Package overview puts a verdict and its events into the words and looks that the page draws.
 //
-// It judges nothing. Each state is that of the report, and what became of a batch is in the verdict's marks on its records.
+// It judges no record. Each state is that of the report, and what became of a batch is in the verdict's marks on its records.
+// The headline claims a success only if nothing that is known speaks against it, see objections.
 package overview
 
 import (
@@ -42,8 +43,11 @@ type Overview struct {
 	State    verdict.State   `json:"state"`
 	Headline Statement       `json:"headline"`
 	Meaning  string          `json:"meaning"` // empty without topics
-	Topics   []Topic         `json:"topics"`  // the worst first
-	Passed   string          `json:"passed"`  // the heading of the topics that have passed
+	Todo     []Task          `json:"todo"`
+	Suite    string          `json:"suite,omitempty"` // says that --drop-acks is on
+	IsOpen   bool            `json:"open"`            // the final verdict may say more
+	Topics   []Topic         `json:"topics"`          // the worst first
+	Passed   string          `json:"passed"`          // the heading of the topics that have passed
 	Groups   []verdict.Group `json:"groups"`
 	Notes    []string        `json:"notes"`
 	Limits   []string        `json:"limits"`
@@ -63,7 +67,9 @@ type Topic struct {
 	Passed   bool          `json:"passed"`   // it has committed records, and neither a finding nor a doubt
 	Pictures []*Picture    `json:"pictures"` // one for each finding, nil if that lists no copies
 
-	claim string
+	claim  string
+	isKept bool           // it has committed records, and they are as promised
+	whole  *verdict.Topic // with all findings
 }
 
 // A Query says which parts an overview has.
@@ -75,12 +81,16 @@ type Query struct {
 	Feature  string // the key of the batch to feature; "" for the newest
 }
 
-// New returns the overview of a run with a result. failures are the reasons for that result that are not in the report.
-func New(in *journal.Inspection, result verdict.Result, failures []string, q Query) Overview {
+// New returns the overview of a run.
+func New(in *journal.Inspection, run *Run, q Query) Overview {
 	r, all := &in.Report, newBatches(in)
 	o := Overview{
 		State: r.State, Topics: []Topic{}, Groups: append([]verdict.Group{}, r.Groups...), Notes: notesOf(r), Limits: append([]string{}, r.Limits...),
-		List: all.list(q), Featured: all.featured(q.Feature), Examples: examples(),
+		List: all.list(q), Featured: all.featured(q.Feature), Examples: examples(), Suite: suiteLine(run, r),
+	}
+	objections, result := all.objections(run), run.Result
+	if len(objections) > 0 {
+		result = verdict.Worse(result, verdict.ResultUndecided)
 	}
 	for i := range r.Topics {
 		o.Topics = append(o.Topics, newTopic(&r.Topics[i], result, all, q.Findings))
@@ -92,21 +102,27 @@ func New(in *journal.Inspection, result verdict.Result, failures []string, q Que
 		n := len(written) - first
 		o.Passed = text.Plural(n, "topic") + " " + conjugate(o.Topics[first].claim, n)
 	}
+	o.Todo = append(append([]Task{}, fixesOf(written)...), objections...)
+	if !run.IsFinal {
+		o.IsOpen = len(objections) > 0 || slices.ContainsFunc(r.Topics, func(t verdict.Topic) bool { return t.Pending > 0 })
+	}
+	claimsSuccess := r.State.Passed() && (run.IsFinal || slices.ContainsFunc(written, func(t Topic) bool { return t.isKept }))
 	switch {
 	case r.State == verdict.NotExactlyOnce:
-		o.Notes = slices.Insert(o.Notes, 0, failures...)
-	case len(failures) > 0:
-		o.Headline, o.Meaning = Statement{bad, signs[bad] + " The run has failed"}, strings.Join(failures, "\n")
+	case slices.ContainsFunc(objections, func(t Task) bool { return t.Label == isFailed }):
+		o.Headline, o.Meaning = Statement{bad, signs[bad] + " The run has failed"}, "These records are not proven wrong. The run has failed for another reason:"
+	case len(objections) > 0 && claimsSuccess:
+		o.Headline, o.Meaning = Statement{warn, signs[warn] + " The run has not passed yet"}, "Nothing is proven wrong, but something is still open."
 	}
 	return o
 }
 
 func newTopic(v *verdict.Topic, result verdict.Result, all *batches, findings int) Topic {
-	h := verdict.HeadlineOf(v, result)
+	h, isKept := verdict.HeadlineOf(v, result), verdict.HeadlineOf(v, verdict.ResultPassed).IsKept
 	t := Topic{
 		Verdict: *v, Look: lookOf(v, h), Headline: h.Claim + h.Detail, claim: strings.ToLower(h.Claim),
 		Counts: verdict.CountsText(&v.Counts), Problems: strings.Join(problemsOf(*v), ", "), Pictures: []*Picture{},
-		Passed: v.State == verdict.ExactlyOnce && len(v.Doubts) == 0 && verdict.HeadlineOf(v, verdict.ResultPassed).IsKept,
+		Passed: v.State == verdict.ExactlyOnce && len(v.Doubts) == 0 && isKept, isKept: isKept, whole: v,
 	}
 	if t.isIdle() {
 		t.Look, t.Headline, t.Counts = plain, "has no new records", ""

@@ -35,7 +35,9 @@ func offsetsOf(e *journal.Event) string {
 	return choose(e, "offset ", "offsets ") + span(e.Result.BaseOffset, e.Result.BaseOffset+int64(e.Records)-1)
 }
 
-func hasArrived(e *journal.Event) bool { return e.Result.Outcome != journal.NotReceived }
+func hasArrived(e *journal.Event) bool {
+	return e.Result.Outcome != journal.NotReceived && e.Result.Outcome != lostBehind
+}
 
 // newAttempt says what the producer and the broker do in an attempt, and why.
 func newAttempt(e *journal.Event, earlier batch, f fate) Attempt {
@@ -45,6 +47,8 @@ func newAttempt(e *journal.Event, earlier batch, f fate) Attempt {
 		a.Way = "delivered again"
 	case a.Arrived:
 		a.Way = "delivered"
+	case e.Result.Outcome == lostBehind:
+		a.Way = "lost behind an earlier request"
 	case e.Response.Status == journal.Returned:
 		a.Way = "stopped by the fault rule"
 	default:
@@ -115,6 +119,7 @@ var results = map[journal.Outcome]Statement{
 	journal.Fenced:      {warn, "fenced"},
 	journal.Rejected:    {warn, "rejected"},
 	notVisible:          {warn, "not committed"},
+	lostBehind:          {warn, "not stored"},
 }
 
 // isStoredAgain reports whether an attempt has added a copy that the verdict calls a duplicate.
@@ -152,6 +157,8 @@ func handlingOf(e *journal.Event, earlier batch, f fate) string {
 		return "The broker has the " + sequencesOf(e) + " of this producer already. It appends nothing, and returns the offset from the first time."
 	case journal.NotReceived:
 		return "The broker did not see " + records + "."
+	case lostBehind:
+		return "The broker did not see " + records + ". The producer had pipelined this request behind another one, and the connection was closed before its turn."
 	case journal.Unknown:
 		return "The cluster did not respond. Nobody knows whether it has stored " + records + "."
 	case journal.OutOfOrder:

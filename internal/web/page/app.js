@@ -68,7 +68,7 @@ function event(e) {
 }
 
 startOverview(scheduleRefresh);
-startFaults();
+startFaults(scheduleRefresh);
 startTopics(() => { showChosen(); refreshPartition().catch(() => {}); });
 startRecords();
 startGroups();

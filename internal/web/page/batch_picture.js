@@ -27,7 +27,7 @@ const attempt = (a) => [
     el("p", { class: a.arrived ? "there" : "there lost" }, a.way),
     el("div", { class: "broker" }, el("p", {}, tag(a.result), " ", a.handling), a.broker && el("small", {}, a.broker), a.window && remembered(a.window)),
     a.response && el("p", { class: `back ${a.response.kind}` }, a.response.text),
-    a.rules && el("p", { class: "hint cause" }, "caused by ", a.rules.map((r) => el("code", {}, r)))),
+    a.rules && el("p", { class: "hint cause" }, "caused by ", a.rules.map((r, i) => [i > 0 && " and ", el("code", {}, r)]))),
 ];
 
 // picture draws the attempts to write a batch, or the copies of a record.

@@ -11,6 +11,11 @@ const EXAMPLES = [
 ];
 
 let rules = [];
+let changed = () => {};
+
+// The rules of a suite have no button to remove them, because an unsafe producer would pass without them.
+const removable = () => rules.filter((r) => !r.shared);
+const pathOf = (id) => `/faults/${encodeURIComponent(id)}`;
 
 function ruleItem(r, i) {
   const same = rules.slice(0, i).some((o) => o.rule === r.rule);
@@ -25,13 +30,13 @@ function ruleItem(r, i) {
         r.no_effect > 0 && `, without effect ${r.no_effect}`, r.held > 0 && `, holds ${r.held}`)
         : el("p", { class: "near" }, "waits for its first match", r.seen > 0 && `: ${r.near_miss}`, r.closest && `; did you mean ${r.closest}?`)),
     r.held > 0 && button("Release", "release-rule", { id }, { "aria-label": `Release ${r.rule}` }),
-    button("Remove", "remove-rule", { id }, { "aria-label": `Remove ${r.rule}` }));
+    r.shared ? el("span", { class: "tag" }, "of the suite") : button("Remove", "remove-rule", { id }, { "aria-label": `Remove ${r.rule}` }));
 }
 
 // refreshRules loads the rules and their counters.
 export async function refreshRules() {
   rules = await request("GET", "/faults");
-  $("clear").hidden = rules.length < 2;
+  $("clear").hidden = removable().length < 2;
   patch($("rules"), rules.length > 0 ? rules.map(ruleItem) : el("li", { class: "hint" }, "None. All requests and responses arrive."));
 }
 
@@ -45,6 +50,7 @@ async function change(method, path, body) {
     showError(e);
     return false;
   } finally {
+    changed();
     await refreshRules().catch(() => {}); // the banner shows that the server is gone
   }
 }
@@ -81,19 +87,27 @@ function corrected(s) {
 async function removeRule({ id }, e) {
   const item = e.closest("li");
   const at = [...item.parentNode.children].indexOf(item);
-  if (!await change("DELETE", `/faults/${encodeURIComponent(id)}`)) return;
+  if (!await change("DELETE", pathOf(id))) return;
   const buttons = $("rules").querySelectorAll("[data-do=remove-rule]");
   (buttons[Math.min(at, buttons.length - 1)] || $("rule")).focus();
 }
 
-export function startFaults() {
+async function clearRules() {
+  const paths = rules.some((r) => r.shared) ? removable().map((r) => pathOf(r.name || r.rule)) : ["/faults"];
+  for (const path of paths) if (!await change("DELETE", path)) return;
+  $("rule").focus();
+}
+
+// startFaults gets the function that schedules a refresh of the page, because the headline depends on the rules.
+export function startFaults(schedule) {
+  changed = schedule;
   patch($("examples"), EXAMPLES.map(([label, text]) => el("li", {}, button(label, "edit-rule", { text }), " ", el("code", {}, text))));
   onSubmit("add", async () => {
-    if (await change("POST", "/faults", $("rule").value)) $("rule").value = "";
+    if (await change("POST", "/faults?beside=true", $("rule").value)) $("rule").value = "";
   });
   $("rule").addEventListener("input", clearError);
   onAction("edit-rule", ({ text }) => { $("rule").value = text; clearError(); $("rule").focus(); });
-  onChange("release-rule", ({ id }) => change("POST", `/faults/${encodeURIComponent(id)}/release`));
+  onChange("release-rule", ({ id }) => change("POST", `${pathOf(id)}/release`));
   onChange("remove-rule", removeRule);
-  onChange("clear-rules", async () => { if (await change("DELETE", "/faults")) $("rule").focus(); });
+  onChange("clear-rules", clearRules);
 }

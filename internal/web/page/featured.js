@@ -3,7 +3,7 @@
 import { picture } from "./batch_picture.js";
 import { $, button, details, el, onAction, onRedraw, patch } from "./dom.js";
 
-/** @typedef {{key: string, title: string, picture: object}} Featured */
+/** @typedef {{key: string, title: string, picture: object, folded?: boolean}} Featured */
 /** @typedef {{featured?: Featured, examples: {title: string, picture: object}[], topics: object[]}} Overview */
 
 /** @type {Overview | undefined} */
@@ -15,6 +15,7 @@ let reload = () => {};
 /** @param {Featured} shown */
 function featured(shown) {
   const isKept = shown.key === chosen;
+  if (shown.folded) return details("featured", {}, el("h2", {}, shown.title), () => picture(shown.picture));
   return [
     el("div", { class: "bar" }, el("h2", {}, shown.title), isKept ? button("Follow the newest", "follow-batches") : button("Keep this one", "keep-batch", { batch: shown.key })),
     el("p", { class: "hint" }, isKept ? "This is the batch that you have chosen:" : "This is the newest retry, gap or fenced batch:"),

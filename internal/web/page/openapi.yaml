@@ -155,7 +155,7 @@ paths:
               examples:
                 empty:
                   value:
-                    {state: pending, headline: {look: plain, text: Nothing was produced yet}, meaning: "", topics: [], passed: "", groups: [], notes: [], limits: [],
+                    {state: pending, headline: {look: plain, text: Nothing was produced yet}, meaning: "", todo: [], open: false, topics: [], passed: "", groups: [], notes: [], limits: [],
                      list: {rows: [], newer: 0, older: 0, topics: [], last_event: 0, forgotten: 0}, examples: []}
         "400": {$ref: "#/components/responses/Bad"}
   /events:
@@ -771,6 +771,7 @@ paths:
       summary: End the suite
       description: |
         The suite fails for damage that no single test was blamed for. It is undecided if it tested no retry, if no client connected, or if a rule of the flags never fired.
+        A later test begins a new suite.
       parameters:
         - {name: partial, in: query, description: "Not all tests ran, or some failed. What went untested is then only a warning.", schema: {type: boolean}}
         - {name: wait, in: query, description: "How long a client may still retry, such as `5s`.", schema: {type: string}}
@@ -1085,6 +1086,7 @@ components:
         description: {type: string}
         name: {type: string}
         observer: {type: boolean, description: "True for the action observe. Such a rule is no fault: fired is its number of matches, and may stay 0."}
+        shared: {type: boolean, description: "It is a rule of the suite, such as those of --drop-acks. Only GET /faults has this field."}
         seen: {type: integer, minimum: 0, description: Requests of its API.}
         matched: {type: integer, minimum: 0, description: "Of them, those that the rule matches."}
         fired: {type: integer, minimum: 0}
@@ -1138,11 +1140,23 @@ components:
         base_offset: {type: integer}
     Overview:
       type: object
-      required: [state, headline, meaning, topics, passed, groups, notes, limits, list, examples]
+      required: [state, headline, meaning, todo, open, topics, passed, groups, notes, limits, list, examples]
       properties:
         state: {$ref: "#/components/schemas/State"}
         headline: {$ref: "#/components/schemas/Statement"}
         meaning: {type: string, description: Explains the headline. Empty without topics.}
+        todo:
+          type: array
+          description: The fixes for the findings, and all else that keeps the run from passing.
+          items:
+            type: object
+            required: [label, text]
+            properties:
+              label: {$ref: "#/components/schemas/Statement"}
+              text: {type: string}
+              about: {type: string, description: Names the clients and topics.}
+        suite: {type: string, description: "Says that --drop-acks is on, and what it has tested. Missing without that flag."}
+        open: {type: boolean, description: The final verdict may say more.}
         topics:
           type: array
           description: The worst first.
@@ -1170,7 +1184,7 @@ components:
             topics: {type: array, description: The topics of all stored events., items: {type: string}}
             last_event: {type: integer}
             forgotten: {type: integer, description: Events that are no longer stored.}
-        featured: {type: object, properties: {key: {type: string}, title: {type: string}, picture: {$ref: "#/components/schemas/Picture"}}}
+        featured: {type: object, properties: {key: {type: string}, title: {type: string}, picture: {$ref: "#/components/schemas/Picture"}, folded: {type: boolean, description: "It is a duplicate, and the findings already draw those."}}}
         examples: {type: array, items: {type: object, properties: {title: {type: string}, picture: {$ref: "#/components/schemas/Picture"}}}}
     Look: {type: string, enum: [bad, waiting, warn, plain, good, retry]}
     Statement: {type: object, required: [look, text], properties: {look: {$ref: "#/components/schemas/Look"}, text: {type: string}}}

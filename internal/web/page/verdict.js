@@ -16,7 +16,7 @@ const firstSteps = () => el("ol", { class: "steps" },
   el("li", {}, "Add a fault rule that loses an acknowledgement: ", button("Use an example", "edit-rule", { text: "disconnect after produce attempt=1 times=all" })),
   el("li", {}, "Write some records. This page says what became of each."));
 
-// finding describes one finding. Cause and advice are below the last finding that they apply to.
+// finding describes one finding. Cause and advice are below the last finding that they apply to, unless the box under the headline has the advice.
 function finding(f, i, shown, { verdict: t, pictures, look }, first) {
   const differs = (key) => f[key] && f[key] !== shown[i + 1]?.[key];
   const key = `finding ${t.topic} ${f.kind} ${f.text}`;
@@ -24,7 +24,7 @@ function finding(f, i, shown, { verdict: t, pictures, look }, first) {
     el("p", {}, tag({ look: look === "bad" ? "bad" : "warn", text: f.kind.replaceAll("_", " ") }), " ", f.text),
     pictures[i] && details(key, { atFirst: first && i === 0 }, "What happened", () => [picture(pictures[i]), !t.deleted && recordsOf(pictures[i].copies)]),
     differs("rule") && el("p", { class: "hint" }, "caused by ", el("code", {}, f.rule)),
-    differs("advice") && el("p", { class: "hint" }, `to do: ${f.advice}`));
+    differs("advice") && !overview.todo.some((item) => item.text === f.advice) && el("p", { class: "hint" }, `to do: ${f.advice}`));
 }
 
 function findings(topic, first) {
@@ -42,6 +42,8 @@ function findings(topic, first) {
 
 const doubt = (d) => el("div", { class: "doubt" },
   el("p", {}, el("span", { class: "tag warn" }, "doubt"), " ", d.text), el("p", { class: "hint" }, `decided by ${d.decided_by}`));
+
+const task = (t) => el("li", {}, tag(t.label), el("div", {}, el("p", {}, t.text), t.about && el("p", { class: "hint" }, t.about)));
 
 function topicItem(topic, i, topics) {
   const t = topic.verdict;
@@ -69,12 +71,14 @@ function draw() {
   $("verdict").className = headline.look;
   patch($("headline"), headline.text);
   patch($("meaning"), meaning || firstSteps());
+  patch($("todo"), overview.todo.map(task));
+  patch($("suite"), overview.suite);
   patch($("open-topics"), items.slice(0, open));
   patch($("passed-topics"), items.slice(open));
   patch($("limits"), overview.notes.map((line) => el("p", { class: "hint" }, line)), overview.limits.map((l) => el("p", { class: "near" }, l)));
   $("passed").hidden = open === 0 || overview.passed === "";
   $("passed").textContent = overview.passed;
-  $("final").hidden = !topics.some((t) => t.verdict.pending > 0);
+  $("final").hidden = !overview.open;
   $("is-final").hidden = finalAt === 0;
   document.title = topics.length > 0 ? `${headline.text} – Fencepost` : "Fencepost";
 }
