@@ -174,7 +174,7 @@ func TestLabelsOfTests(t *testing.T) {
 // A harmless rule must not make a producer without idempotence pass, except in the test that has added it.
 func TestRuleBesideThoseOfSuite(t *testing.T) {
 	t.Parallel()
-	const rule = "delay 1ms before produce"
+	const rule = "delay 1ms after produce times=all"
 	for name, c := range map[string]struct {
 		requests []string // the rule is the body of those for /faults
 		passes   bool
@@ -198,8 +198,8 @@ func TestRuleBesideThoseOfSuite(t *testing.T) {
 			if v := b.verdictOfTest(t); v.OK != c.passes || !c.passes && onlyTopic(t, v).Totals[verdict.Duplicated] != 1 {
 				t.Error(v.Text)
 			}
-			if first := b.rules(t)[0]; first.Text != rule || first.Fired != 1 {
-				t.Errorf("the first rule is %+v", first)
+			if rules := b.rules(t); !slices.ContainsFunc(rules, func(r web.Rule) bool { return r.Text == rule && r.Fired > 0 }) {
+				t.Errorf("the rule has not fired: %+v", rules)
 			}
 		})
 	}

@@ -198,7 +198,7 @@ func (in *Injector) fire(phase Phase, req *wire.Request, reply wire.Reply) *fire
 	}
 	in.mu.Lock()
 	defer in.mu.Unlock()
-	rules := in.rulesByAPI.Load().rulesFor(req.Body, phase) // again, because they may have changed
+	rules := inTurn(in.rulesByAPI.Load().rulesFor(req.Body, phase)) // again, because they may have changed
 	targets := in.targetsLocked(rules, req, reply.Result)
 	var first *activeRule
 	for _, a := range rules {
@@ -244,9 +244,12 @@ func (in *Injector) targetsLocked(rules []*activeRule, req *wire.Request, result
 	return in.targets
 }
 
+// failingActions give the client an error, or no response.
+var failingActions = []Action{Drop, Disconnect, Error, Nack, Move, Outage, Crash, Kill}
+
 // KeepsFromBroker reports whether the broker does not handle what a rule fires on.
 func KeepsFromBroker(r Rule) bool {
-	return r.Phase == Before && slices.Contains([]Action{Drop, Disconnect, Error, Nack, Move, Outage, Crash, Kill}, r.Action)
+	return r.Phase == Before && slices.Contains(failingActions, r.Action)
 }
 
 // changesResponse reports whether the rule needs a response to change.

@@ -146,11 +146,6 @@ func (in *Injector) add(r Rule, as role) (Rule, error) {
 	}
 	added := newActiveRule(r, in.seed, in.requestCounts())
 	added.role = as
-	if first := slices.IndexFunc(in.rules, (*activeRule).isShared); as == roleBeside && first >= 0 {
-		in.rules = slices.Insert(in.rules, first, added)
-		in.updateIndexLocked()
-		return r, nil
-	}
 	in.rules = append(in.rules, added)
 	in.extendIndexLocked(in.rulesByAPI.Load(), in.observers.Load(), added)
 	return r, nil

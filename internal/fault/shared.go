@@ -14,7 +14,7 @@ type role uint8
 const (
 	roleOwn    role = iota // it replaces those that could hit the same request
 	roleShared             // it is one of them
-	roleBeside             // it comes before them, and they stay
+	roleBeside             // they stay, see inTurn
 )
 
 func (a *activeRule) isShared() bool { return a.role == roleShared }
@@ -76,8 +76,27 @@ func (in *Injector) Share(r Rule) error {
 	return err
 }
 
-// AddBeside is Add for a rule that belongs to no test. It replaces no shared rule, and has the first turn at each request.
+// AddBeside is Add for a rule that belongs to no test. It replaces no shared rule.
 func (in *Injector) AddBeside(r Rule) (Rule, error) { return in.add(r, roleBeside) }
+
+// inTurn returns rules in the order in which they may fire on a request. A rule beside the shared ones comes before them if it fails
+// the request, because it would hardly fire otherwise. Any other comes last: a delay would fire instead of the rule that drops the ack.
+func inTurn(rules []*activeRule) []*activeRule {
+	isBeside := func(a *activeRule) bool { return a.role == roleBeside }
+	if !slices.ContainsFunc(rules, isBeside) || !slices.ContainsFunc(rules, (*activeRule).isShared) {
+		return rules
+	}
+	turn := func(a *activeRule) int {
+		switch {
+		case a.isShared():
+			return 1
+		case isBeside(a) && !slices.Contains(failingActions, a.rule.Action):
+			return 2
+		}
+		return 0
+	}
+	return slices.SortedStableFunc(slices.Values(rules), func(a, b *activeRule) int { return turn(a) - turn(b) })
+}
 
 // SetBeside treats the rules with these texts as if AddBeside had added them, because their test has ended.
 func (in *Injector) SetBeside(rules []string) {

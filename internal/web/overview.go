@@ -4,7 +4,6 @@ import (
 	"net/http"
 	"net/url"
 
-	"github.com/fencepostmq/fencepost/internal/fault"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/fencepostmq/fencepost/internal/web/overview"
 )
@@ -32,7 +31,7 @@ func (s *Server) runOf(r *verdict.Report, isFinal bool) *overview.Run {
 	o := s.o.Suite.Outlook(r)
 	run := &overview.Run{
 		Result: s.conclude(r, isFinal).Result, IsFinal: isFinal, Untested: o.Untested,
-		DropsAcks: o.DropsAcks, IsInForce: o.IsInForce, Summary: o.Summary, Ignore: s.o.Journal.Criteria().Ignore, FiresAfter: firesAfter,
+		DropsAcks: o.DropsAcks, IsInForce: o.IsInForce, Summary: o.Summary,
 	}
 	for _, status := range o.Unfired {
 		run.Failures = append(run.Failures, status.Report())
@@ -44,11 +43,6 @@ func (s *Server) runOf(r *verdict.Report, isFinal bool) *overview.Run {
 		run.Earlier = append(run.Earlier, overview.Damage(remark))
 	}
 	return run
-}
-
-func firesAfter(rule string) bool {
-	r, err := fault.Parse(rule)
-	return err == nil && r.Phase == fault.After
 }
 
 func parseOverviewQuery(values url.Values) (q verdict.Query, parts overview.Query, err error) {

@@ -170,11 +170,11 @@ func TestOverviewPasses(t *testing.T) {
 			p.call("DELETE", "/faults", nil)
 			p.send(1, 2, plain)
 		}, "warn", "warn", verdict.ResultPassed},
-		{"a rule fires instead of the suite's", dropAcks(), func(p *page) {
+		{"a rule for the same requests as the suite's", dropAcks(), func(p *page) {
 			p.send(0, 1)
 			p.addFault("delay 1ms after produce times=all")
 			p.send(1, 2, plain)
-		}, "warn", "warn", verdict.ResultPassed},
+		}, "bad", "bad", verdict.ResultFailed},
 		{"a test replaces the rules of the suite", dropAcks(), func(p *page) {
 			p.call("POST", "/tests?name=own", nil)
 			p.addFault("delay 1ms after produce")

@@ -26,9 +26,6 @@ type Run struct {
 	DropsAcks bool   // the broker was started with --drop-acks
 	IsInForce bool   // it has the rule that drops the ack of each stored batch
 	Summary   string // what the rules of the suite have tested, or ""
-
-	Ignore     []string               // the patterns of --ignore
-	FiresAfter func(rule string) bool // reports whether a rule fires after the broker has handled a request
 }
 
 // Damage is from before the verdict began, and has failed no test.
@@ -147,9 +144,6 @@ func (s *batches) objections(run *Run) (all []Task) {
 	if len(run.Untested) == 0 {
 		all = append(all, awaitedIn(r)...)
 	}
-	if run.IsInForce {
-		all = append(all, s.sparedProducers(run)...)
-	}
 	return firstTasks(all)
 }
 
@@ -166,40 +160,6 @@ func awaitedIn(r *verdict.Report) []Task {
 		return nil
 	}
 	return []Task{{isOpen, text.Plural(records, "record is", "records are") + " still waiting for a retry or a commit", namesOf("topic", topics)}}
-}
-
-// sparedProducers returns the producers that have received all their acks, because another rule fired instead of that of --drop-acks.
-func (s *batches) sparedProducers(run *Run) (all []Task) {
-	type producer struct {
-		client       string
-		isIdempotent bool // many programs leave the client id at its default
-	}
-	var spared []producer
-	ruleOf, isTested := map[producer]string{}, map[producer]bool{}
-	for i := range s.Events {
-		e := &s.Events[i]
-		if !isAccepted(e) || len(e.Rules) == 0 || s.Topic(e) == nil {
-			continue
-		}
-		p := producer{e.Client, isIdempotent(e)}
-		if !e.Response.Confirmed() {
-			isTested[p] = true
-			continue
-		}
-		if ruleOf[p] != "" || verdict.Exempts(run.Ignore, e.Client) {
-			continue
-		}
-		if at := slices.IndexFunc(e.Rules, run.FiresAfter); at >= 0 {
-			ruleOf[p], spared = e.Rules[at], append(spared, p)
-		}
-	}
-	for _, p := range spared {
-		if !isTested[p] {
-			why := fmt.Sprintf("no ack of this client was dropped, because %q fired instead of --drop-acks. Remove that rule, and send again", ruleOf[p])
-			all = append(all, Task{isOpen, why, "client " + strconv.Quote(p.client)})
-		}
-	}
-	return all
 }
 
 // suiteLine says that --drop-acks is on, and what it has tested. It is empty without that flag.
