@@ -185,6 +185,16 @@ func TestVerdictOfSuite(t *testing.T) {
 			client.BeginTransaction()
 			s.send(client, "o-1", "order")
 		}, verdict.ResultPassed, counts(verdict.SuiteCounts{Hits: 1, Retries: 1})},
+		"a rollback before the retry": {func(s stockTest) {
+			client := s.client(kgo.TransactionalID("billing"), kgo.MaxVersions(versionsWithoutHint()))
+			client.BeginTransaction()
+			client.Produce(s.Context(), kgo.KeyStringRecord("o-1", "order"), nil)
+			s.WaitFired(s.Context(), "nack before produce", 1)
+			abort := kmsg.EndTxnRequest{TransactionalID: "billing"} // franz-go would retry first, and librdkafka does not
+			abort.ProducerID, abort.ProducerEpoch, _ = client.ProducerID(s.Context())
+			abort.RequestWith(s.Context(), client)
+			client.Close()
+		}, verdict.ResultPassed, func(v kafkatest.Verdict) bool { return v.Suite.Hits == 1 }},
 		"acks=0": {func(s stockTest) {
 			s.send(s.client(plain, kgo.RequiredAcks(kgo.NoAck())), "o-1", "order")
 			synctest.Wait()

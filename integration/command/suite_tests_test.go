@@ -3,6 +3,7 @@ package command_test
 import (
 	"context"
 	"fmt"
+	"net/http"
 	"slices"
 	"strconv"
 	"strings"
@@ -11,6 +12,7 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
+	"github.com/fencepostmq/fencepost/internal/testkit/fixture"
 	"github.com/fencepostmq/fencepost/internal/testkit/savedtext"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/fencepostmq/fencepost/internal/web"
@@ -123,6 +125,51 @@ func TestBusyProducerThatOutlivesTests(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+// These are the requests of librdkafka when it sends heartbeats: it has two batches in flight, and a test ends before the first retry.
+func TestIdempotentRetryDuringLaterTest(t *testing.T) {
+	t.Parallel()
+	b := startCommandBroker(t, "--drop-acks")
+	client := b.client(t, kgo.MaxVersions(kversion.V3_0_0())) // its Produce names topics
+	id, epoch, err := client.ProducerID(commandtest.Context(t))
+	if err != nil {
+		t.Fatal(err)
+	}
+	created := time.Now().UnixMilli()
+	var acks []bool
+	for test, sequences := range [][]int32{{0, 0}, {0, 1, 0}, {1, 1}} { // the first batch of each test is rejected
+		b.begin(t, strconv.Itoa(test))
+		for _, n := range sequences {
+			batch := fixture.NewBatch([]kmsg.Record{{Value: []byte("alive")}}, fixture.WithProducer(id, epoch, n), fixture.WithTimestamp(created+int64(n)))
+			req := kmsg.NewPtrProduceRequest()
+			req.Topics = []kmsg.ProduceRequestTopic{{Topic: "orders", Partitions: []kmsg.ProduceRequestTopicPartition{{Records: batch}}}}
+			resp, err := req.RequestWith(commandtest.Context(t), client.SeedBrokers()[0])
+			if err != nil {
+				t.Fatal(err)
+			}
+			acks = append(acks, resp.Topics[0].Partitions[0].ErrorCode == 0)
+		}
+		if v := ask[web.Verdict](t, b, "DELETE", "/tests?wait=1ms&name="+strconv.Itoa(test), ""); !v.OK {
+			t.Error(v.Text)
+		}
+	}
+	// No batch loses its ack twice.
+	if end := ask[web.SuiteEnd](t, b, "POST", "/suite/end", ""); !slices.Equal(acks, []bool{false, false, false, false, true, false, true}) || !end.OK {
+		t.Errorf("got the acks %v:\n%s", acks, end.Text)
+	}
+}
+
+func TestRecordsOfWholeRunInTests(t *testing.T) {
+	t.Parallel()
+	response, err := http.Post(startCommandBroker(t, "--drop-acks", "--records", "orders=5").url+"/tests?name=first", "", nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer response.Body.Close()
+	if response.StatusCode != http.StatusBadRequest {
+		t.Errorf("got %s, although nothing would check that number", response.Status)
 	}
 }
 

@@ -72,7 +72,8 @@ func (c *Counts) hitsText(faults []fault.Rule) string {
 	case c.Retries == 0:
 		return did + "; none was retried"
 	case c.Retries < c.Hits:
-		return fmt.Sprintf("%s; %s retried, and %d not", did, text.Plural(c.Retries, "was", "were"), c.Hits-c.Retries)
+		return fmt.Sprintf("%s; %s retried; %s untested, because no retry came in time",
+			did, text.Plural(c.Retries, "was", "were"), text.Plural(c.Hits-c.Retries, "is", "are"))
 	case c.Hits == 1:
 		return did + "; it was retried"
 	case c.Hits == 2:

@@ -2,6 +2,7 @@ package suite
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -53,6 +54,9 @@ type Question struct {
 
 // Begin begins a test, and renews the rules of the suite. If other tests are running, it joins their verdict instead.
 func (m *Member) Begin(ctx context.Context, test Test) error {
+	if len(m.server.Config.Expected) > 0 {
+		return errors.New("--records counts the records of a whole run, but each test has its own verdict: put the number in the topics of a test instead")
+	}
 	m.turn.Lock()
 	defer m.turn.Unlock()
 	if hasJoined, err := m.joinRunning(test); hasJoined || err != nil {

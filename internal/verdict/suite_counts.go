@@ -3,6 +3,7 @@ package verdict
 import (
 	"slices"
 
+	"github.com/fencepostmq/fencepost/internal/verdict/check"
 	"github.com/fencepostmq/fencepost/internal/verdict/facts"
 )
 
@@ -44,10 +45,7 @@ func prepareForSuite(h *facts.History, q Query, open map[int64]bool, exempt map[
 	if q.Final {
 		h.Deliveries = q.sharing.WithoutLateHits(h, open)
 	}
-	// The broker recognizes the retry of an idempotent producer without its first attempt.
-	if plain := slices.DeleteFunc(earlier, func(d facts.Delivery) bool { return d.ID >= 0 }); len(plain) > 0 {
-		h.Deliveries = slices.Concat(plain, h.Deliveries)
-	}
+	h.Deliveries = check.WithEarlier(h.Deliveries, earlier)
 	return c
 }
 

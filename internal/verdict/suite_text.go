@@ -29,8 +29,13 @@ func NameTests(r Report, running func(time.Time) []string) Report {
 			if len(f.Copies) == 0 {
 				continue
 			}
-			f.Tests = running(f.blamed().Time)
-			f.EarlierTests = slices.DeleteFunc(running(f.Copies[0].Time), func(name string) bool { return slices.Contains(f.Tests, name) })
+			f.Tests, f.EarlierTests = running(f.blamed().Time), running(f.Copies[0].Time)
+			if slices.ContainsFunc(f.EarlierTests, func(name string) bool { return slices.Contains(f.Tests, name) }) {
+				for _, name := range f.EarlierTests { // they overlap, so any of them may have sent it
+					f.Tests = text.AppendNew(f.Tests, name)
+				}
+				f.EarlierTests = nil
+			}
 		}
 	}
 	return r
@@ -105,8 +110,8 @@ func (c *cause) add(t *Topic, f *Finding) {
 var deeds = map[Kind]string{
 	FalselyAcknowledged: "got acks for %s that the broker does not have",
 	Missing:             "lost %s",
-	Duplicated:          "stored %s twice",
-	ProbablyDuplicated:  "probably stored %s twice",
+	Duplicated:          "stored %s more than once",
+	ProbablyDuplicated:  "probably stored %s more than once",
 	CommittedTwice:      "committed %s twice",
 	NeverCommitted:      "never committed %s",
 	Unconfirmed:         "never got an ack for %s",
@@ -144,6 +149,9 @@ func (c *cause) write(b *strings.Builder) {
 	}
 	if f.Advice != "" {
 		fmt.Fprintf(b, "    to do: %s\n", f.Advice)
+	}
+	if f.Kind == Missing {
+		b.WriteString("    if the producer was still going to retry, flush or close it before the test ends\n")
 	}
 	if c.topic.DecidedBy != "" {
 		fmt.Fprintf(b, "    decided by %s\n", c.topic.DecidedBy)
@@ -217,7 +225,7 @@ func writeForSuite(b *strings.Builder, topics []Topic, ofRun Result) {
 func writePassed(b *strings.Builder, topics []Topic, state State, how string) {
 	var names []string
 	for i := range topics {
-		if t := &topics[i]; t.State == state && t.Counts.Records > t.Counts.Aborted {
+		if t := &topics[i]; t.State == state && t.committed > 0 && len(t.Notes) == 0 { // a note names records that were not judged
 			names = append(names, t.Name)
 		}
 	}

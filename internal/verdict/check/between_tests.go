@@ -78,6 +78,28 @@ func (s Sharing) RetriedLate(h *facts.History) (earlier []facts.Delivery) {
 	return earlier
 }
 
+// WithEarlier returns the deliveries that a test answers for, given the result of RetriedLate. A retry without idempotence is a second
+// copy, so the first one is added. One that the broker has recognized is removed, or it could pass for the repeat of an equal record.
+func WithEarlier(deliveries, earlier []facts.Delivery) (all []facts.Delivery) {
+	if len(earlier) == 0 {
+		return deliveries
+	}
+	isRetried := map[facts.Place]bool{}
+	for _, d := range earlier {
+		if d.ID < 0 {
+			all = append(all, d)
+		} else {
+			isRetried[facts.Place{Partition: d.Partition, Offset: d.Offset}] = true
+		}
+	}
+	for _, d := range deliveries {
+		if !d.Recognized || !isRetried[facts.Place{Partition: d.Partition, Offset: d.Offset}] {
+			all = append(all, d)
+		}
+	}
+	return all
+}
+
 // WithoutLateHits returns the deliveries of h without the batches that nobody has waited for: a shared rule has hit them after the verdict
 // was asked for, and their client, whose connection is open, has had no result yet. A producer that never stops always has such a batch.
 func (s Sharing) WithoutLateHits(h *facts.History, isOpen map[int64]bool) []facts.Delivery {

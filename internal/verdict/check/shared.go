@@ -13,7 +13,7 @@ import (
 // This file decides how much a program has seen of the faults that a suite shares between its tests. A hit on a batch is one of these:
 //
 //   - cured: an idempotent producer has got an acknowledgement for the same batch within AppTimeout, or the error that the broker
-//     has for it in any case. It counts as no fault.
+//     has for it in any case. It counts as no fault. So does a hit in a transaction that the program aborts within that time.
 //   - a slow retry: the records were acknowledged later, or without idempotence. It counts against equal records, and against input
 //     that is read again soon after.
 //   - a fault like any other: the rule delays, or the records were never acknowledged. So is a rule for another API.
@@ -125,6 +125,10 @@ func (c *checker) addFault(e facts.Exchange) {
 
 func (c *checker) discountHit(attempts []*batch) {
 	first, last := attempts[0], attempts[len(attempts)-1]
+	if c.isAbortedOnPurpose(attempts) {
+		c.cure(attempts)
+		return
+	}
 	if !c.hasResultAsWithoutRule(attempts) {
 		c.addFault(first.Exchange)
 		return
@@ -137,7 +141,25 @@ func (c *checker) discountHit(attempts []*batch) {
 		c.slowRetries.add(first, last)
 		c.result.HasSlowRetry = true
 	}
-	for _, b := range attempts { // the rule is the cause of no finding about these records
+	c.cure(attempts)
+}
+
+// isAbortedOnPurpose reports whether the transaction of a batch was aborted before its client could have passed an error on to the
+// program. For example, a test sends a record and rolls back without a flush.
+func (c *checker) isAbortedOnPurpose(attempts []*batch) bool {
+	first := attempts[0]
+	if first.TxnID == "" || slices.ContainsFunc(attempts, func(b *batch) bool { return !b.Retriable() }) {
+		return false
+	}
+	return slices.ContainsFunc(c.TxnRequests, func(r facts.TxnRequest) bool {
+		isSoonAfter := r.Compare(&first.Exchange) > 0 && r.Arrived.Sub(first.Arrived) < AppTimeout
+		return r.Op == facts.OpAbort && r.TxnID == first.TxnID && isSoonAfter
+	})
+}
+
+// cure makes the rule the cause of no finding about the records of a hit.
+func (c *checker) cure(attempts []*batch) {
+	for _, b := range attempts {
 		if c.truth.Sharing.Has(b.Rule) {
 			plain := *b.Delivery
 			plain.Rule = ""

@@ -91,7 +91,7 @@ func (j *Journal) arrive(req *wire.Request, a arrival) *request {
 			r.partition, r.sent = p, j.state.attempt(p, b, req.Client)
 			b.Attempt = int(r.sent.attempts)
 			b.WasAcknowledged = b.Header.ProducerID < 0 && r.sent.wasAcknowledged(req.Conn)
-			b.WasStored = b.Header.ProducerID >= 0 && r.sent.stored
+			b.WasStored = b.Header.ProducerID >= 0 && (r.sent.stored || j.state.keepsRecords && j.earlier.has(p.TopicPartition, &b.Header))
 		}
 	}
 	return r
