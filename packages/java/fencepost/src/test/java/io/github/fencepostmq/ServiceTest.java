@@ -125,7 +125,7 @@ class ServiceTest {
   @Scenario(topics = "orders", ignore = "*ders")
   void ignore() throws Exception {
     Orders.place(kafka, true);
-    assertFails(AssertionError.class, "FAILED", kafka::check);
+    kafka.check(); // it passes like a test that writes nothing
     assertEquals(List.of("orders"), verdict(kafka).get("ignored"));
   }
 
