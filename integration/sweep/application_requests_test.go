@@ -22,6 +22,7 @@ var (
 )
 
 func TestApplicationWithKeyInBody(t *testing.T) {
+	tier.Need(t, tier.Full)
 	t.Parallel()
 	testApplicationWithKeyInBody(t, postgres.Get(t))
 }
@@ -66,6 +67,7 @@ var withOperations = application{"api-rpc", "rpc.http"}
 
 // TestApplicationWithOperations has a bug in the second operation at a path. The pattern has no number of an operation.
 func TestApplicationWithOperations(t *testing.T) {
+	tier.Need(t, tier.Full)
 	t.Parallel()
 	testApplicationWithOperations(t, postgres.Get(t))
 }
@@ -99,6 +101,7 @@ func testRightApplicationWithOperations(t *testing.T, server sqlServer) {
 
 // TestApplicationWithJetBrainsFile has a file for a staging server, and a program that prints what is in the private file.
 func TestApplicationWithJetBrainsFile(t *testing.T) {
+	tier.Need(t, tier.Full)
 	t.Parallel()
 	const user, password = "ada-of-private", "pw-of-flag"
 	dir := t.TempDir()

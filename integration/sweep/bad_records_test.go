@@ -55,7 +55,7 @@ func TestDependencyBadRecords(t *testing.T) {
 }
 
 func TestDependencyEncodedBadRecord(t *testing.T) {
-	tier.Need(t, tier.EndToEnd)
+	tier.Need(t, tier.Full)
 	t.Parallel()
 	schema := commandtest.WriteFile(t, "order.schema.json", `{"$schema": "http://json-schema.org/draft-07/schema#", "type": "object"}`)
 	flags := []string{"--only=unstorable", "--schema=orders=" + schema, "--input=orders=" + ordersFile(t), withTables(t, "schema.sql")}
@@ -64,6 +64,7 @@ func TestDependencyEncodedBadRecord(t *testing.T) {
 
 // TestDependencyBadRecordWithoutOutput has programs that write nothing for some good records, and nothing for the bad one.
 func TestDependencyBadRecordWithoutOutput(t *testing.T) {
+	tier.Need(t, tier.Full)
 	t.Parallel()
 	for _, c := range []struct {
 		name, design, bug string
@@ -73,7 +74,6 @@ func TestDependencyBadRecordWithoutOutput(t *testing.T) {
 		{"a filter drops its poll", "sql-validates", "drops-poll", 1},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			tier.Need(t, tier.EndToEnd)
 			t.Parallel()
 			orders := `{"customer": "ana", "cents": 5}` + "\n" // the filter skips it
 			for i := range 11 {
@@ -90,10 +90,10 @@ func TestDependencyBadRecordWithoutOutput(t *testing.T) {
 
 // TestDependencyCopiedRecord has right programs for which the numbers of a copy mean something. TestCorrectPrograms has their whole sweeps.
 func TestDependencyCopiedRecord(t *testing.T) {
+	tier.Need(t, tier.Full)
 	t.Parallel()
 	for design, input := range map[string]func(*testing.T) string{"sequence": bookings, "prices": prices} {
 		t.Run(design, func(t *testing.T) {
-			tier.Need(t, tier.EndToEnd)
 			t.Parallel()
 			flags := []string{input(t), withTables(t, "thresholds.sql"), "--only=unstorable"}
 			if design == "sequence" { // it drops each record below its highest number, so with two partitions chance decides which rows exist
@@ -106,11 +106,11 @@ func TestDependencyCopiedRecord(t *testing.T) {
 
 // TestDependencyCopyIsNotRejected has passes that must say what they have not tested.
 func TestDependencyCopyIsNotRejected(t *testing.T) {
+	tier.Need(t, tier.Full)
 	t.Parallel()
 	// Only the wording tells the two reasons apart.
 	for design, why := range map[string]string{"notes": "accepted", "prices": "skipped"} {
 		t.Run(design, func(t *testing.T) {
-			tier.Need(t, tier.EndToEnd)
 			t.Parallel()
 			input := twelveRecords(t, `{"note": "n-%[1]d", "item": 70%02[1]d, "cents": 4%02[1]d5}`)
 			r := sweepCommand(t, nil, []string{input, withTables(t, "thresholds.sql"), "--only=unstorable"}, service(t, design, ""))
@@ -122,6 +122,7 @@ func TestDependencyCopyIsNotRejected(t *testing.T) {
 }
 
 func TestDependencyHugeNumbers(t *testing.T) {
+	tier.Need(t, tier.Full)
 	t.Parallel()
 	// sweep fails unless the report offers the cell as expected.
 	sweep := func(t *testing.T, design, input string, offers bool, flags ...string) result.Result {
@@ -139,7 +140,6 @@ func TestDependencyHugeNumbers(t *testing.T) {
 		wantQuestion(t, r, result.Question{Values: []string{"huge-numbers=unproven"}})
 	})
 	t.Run("it is forbidden", func(t *testing.T) {
-		tier.Need(t, tier.Full)
 		t.Parallel()
 		r := sweep(t, "freezes", bookings(t), false, "--only", "input/before", "--forbid", "huge-numbers")
 		if r.Broken == 0 || !strings.Contains(r.Findings[0].Repeat, "/first --forbid huge-numbers") {
@@ -147,7 +147,6 @@ func TestDependencyHugeNumbers(t *testing.T) {
 		}
 	})
 	t.Run("a text can change", func(t *testing.T) {
-		tier.Need(t, tier.Full)
 		t.Parallel()
 		wantState(t, sweep(t, "freezes", bookings(t), false, "--only", "unstorable"), result.Passed)
 	})
@@ -162,6 +161,7 @@ func TestDependencyHugeNumbers(t *testing.T) {
 
 // TestMySQLUnstorable needs a long text, because these servers store a zero byte.
 func TestMySQLUnstorable(t *testing.T) {
+	tier.Need(t, tier.Full)
 	t.Parallel()
 	database := servertest.StartMySQL(t).NewDatabase(t, "CREATE TABLE inbox (order_id varchar(255) PRIMARY KEY)")
 	flags := []string{"--only=unstorable", "--input=orders=" + ordersFile(t), "--dependency=DATABASE_URL=" + database}

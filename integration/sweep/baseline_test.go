@@ -18,6 +18,7 @@ import (
 // TestDependencyBaseline takes a service with two independent bugs from red to green. In the weekly tier it runs all cells, and ten sweeps
 // against its own report.
 func TestDependencyBaseline(t *testing.T) {
+	tier.Need(t, tier.Full)
 	t.Parallel()
 	testDependencyBaseline(t, postgres.Get(t))
 }

@@ -125,6 +125,7 @@ func lastOrderFlags(t *testing.T) []string {
 
 // The sweep falls back to one partition, and partition-error exists only with two.
 func TestTwoPartitionsBesideVaryingTable(t *testing.T) {
+	tier.Need(t, tier.Full)
 	t.Parallel()
 	command := service(t, "last-order", "")
 	r := sweepCommand(t, nil, append(lastOrderFlags(t), "--only=partition-error"), command)

@@ -12,6 +12,7 @@ import (
 
 // TestDependencyCauses has mistakes that a request shows, and for which the steps of a record would suggest other advice.
 func TestDependencyCauses(t *testing.T) {
+	tier.Need(t, tier.Full)
 	t.Parallel()
 	input := []string{"--input", "orders=" + ordersFile(t)}
 	t.Run("acks=0", func(t *testing.T) {
@@ -33,7 +34,6 @@ func TestDependencyCauses(t *testing.T) {
 		}
 	})
 	t.Run("a paused instance", func(t *testing.T) {
-		tier.Need(t, tier.Full)
 		t.Parallel()
 		flags := []string{"--effects", "cat {dir}/ledger", "--setup", "touch {dir}/ledger", "--only", "fetch/after/pause"}
 		wantFinding(t, sweepCommand(t, nil, append(flags, input...), service(t, "rewrites", "")), problem{outcome: cell.Lost, mistake: cause.Overwrites})

@@ -11,6 +11,7 @@ import (
 )
 
 func TestApplicationWithClaims(t *testing.T) {
+	tier.Need(t, tier.Full)
 	t.Parallel()
 	testApplicationWithClaims(t, postgres.Get(t))
 }

@@ -11,6 +11,7 @@ import (
 )
 
 func TestDependencyDeadlock(t *testing.T) {
+	tier.Need(t, tier.Full)
 	t.Parallel()
 	testDependencyDeadlock(t, postgres.Get(t))
 }

@@ -182,6 +182,7 @@ func peakUntilEnd(p *commandtest.Process) (kilobytes int) {
 
 // TestDependencyLargeTable has a table that the service never touches, and one in which it changes three rows of many.
 func TestDependencyLargeTable(t *testing.T) {
+	tier.Need(t, tier.Full)
 	pg := servertest.StartPostgres(t)
 	database, rows := newBilling(t, pg), 5_000
 	flags := []string{"--input", "orders=" + ordersFile(t), "--dependency", "DATABASE_URL=" + database}

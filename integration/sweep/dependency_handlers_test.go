@@ -37,6 +37,7 @@ func kindsOf(r result.Result) (lines []string) {
 }
 
 func TestDependencyHandlers(t *testing.T) {
+	tier.Need(t, tier.Full)
 	t.Parallel()
 	testDependencyHandlers(t, postgres.Get(t))
 }

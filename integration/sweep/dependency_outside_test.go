@@ -14,6 +14,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
 	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
 	"github.com/fencepostmq/fencepost/internal/testkit/servertest"
+	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
 
 // TestDependencyOutsideClone has a right service whose migration or trigger reaches beyond the clone.
@@ -68,6 +69,7 @@ func TestDependencyOutsideClone(t *testing.T) {
 }
 
 func TestDependencyTooManyRuns(t *testing.T) {
+	tier.Need(t, tier.Full)
 	t.Parallel()
 	pg := servertest.StartPostgres(t)
 	flags := oneCell(t, newBilling(t, pg), "--parallel", "2", "--repeat", "2")

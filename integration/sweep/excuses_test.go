@@ -7,10 +7,12 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/cell"
+	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
 
 // TestExcuses follows the advice of each report with the flag that it names.
 func TestExcuses(t *testing.T) {
+	tier.Need(t, tier.Full)
 	t.Parallel()
 	for _, c := range []struct {
 		bug, flag string

@@ -26,8 +26,8 @@ func TestSweepWithoutInput(t *testing.T) {
 }
 
 func TestProcessesThatExit(t *testing.T) {
+	tier.Need(t, tier.Full)
 	t.Parallel()
-	tier.Need(t, tier.EndToEnd)
 	sweep := []string{"sweep", "--list", "--input", "orders=" + ordersFile(t)}
 	want := regexp.MustCompile(`a \(\d+ times, last with exit code 3\) and b \(\d+ times, last with exit code 4\) exit again and again`)
 	for name, pause := range map[string]string{"at once": "", "after a moment": "sleep 0.5; "} {

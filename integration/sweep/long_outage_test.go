@@ -63,6 +63,7 @@ func TestLongOutageIsOutlasted(t *testing.T) {
 
 // TestLongOutageAwaitsClient has a client that gives up after the time limit of its run, and a program that then hangs or ends.
 func TestLongOutageAwaitsClient(t *testing.T) {
+	tier.Need(t, tier.Full)
 	t.Parallel()
 	for afterwards, want := range map[string]cell.Outcome{"exit 1": cell.ProgramFailed, "tail -f /dev/null": cell.Hung} {
 		t.Run(afterwards, func(t *testing.T) {

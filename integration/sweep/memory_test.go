@@ -28,6 +28,7 @@ func randomOrders(t *testing.T, seed uint64) string {
 
 // TestDependencyMemory has a wrong and a right service for each kind of state in memory. The weekly tier has all cells, and three inputs.
 func TestDependencyMemory(t *testing.T) {
+	tier.Need(t, tier.Full)
 	t.Parallel()
 	rates := commandtest.WriteFile(t, "rates.jsonl", `{"customer": "ana", "cents": 2}`+"\n"+`{"customer": "bob", "cents": 3}`+"\n"+`{"customer": "cem", "cents": 5}`+"\n")
 	for _, c := range []struct {
@@ -45,8 +46,6 @@ func TestDependencyMemory(t *testing.T) {
 				t.Run(strings.TrimSpace(fmt.Sprint(c.design, " ", seed, " ", bug)), func(t *testing.T) {
 					if seed > 0 || c.cell == "" {
 						tier.Need(t, tier.Weekly)
-					} else if c.want == cause.ForgetsState {
-						tier.Need(t, tier.Full)
 					}
 					command := service(t, c.design, bug)
 					t.Parallel()

@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
+	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
 
 // startDaemon starts a daemon that runs services for its clients, and returns the flags with which they reach it.
@@ -30,6 +31,7 @@ func startDaemon(t *testing.T) []string {
 
 // TestMissedKill has sweeps of one cell, so that no other cell can notice the kill that misses.
 func TestMissedKill(t *testing.T) {
+	tier.Need(t, tier.Full)
 	t.Parallel()
 	for _, selection := range [][]string{
 		{"--only", "offset_commit/before/kill/first"},
@@ -59,6 +61,7 @@ func TestMissedKill(t *testing.T) {
 
 // TestKillThatHits has correct services with connections that stay open after a kill, or that close late.
 func TestKillThatHits(t *testing.T) {
+	tier.Need(t, tier.Full)
 	t.Parallel()
 	kills := []string{"--only", "offset_commit/*/kill/first", "--only", "fetch/after/kill"}
 	t.Run("setup starts another reader of the input", func(t *testing.T) {

@@ -14,6 +14,7 @@ import (
 
 // TestORM sweeps consumers whose tables are tied together only by generated ids.
 func TestORM(t *testing.T) {
+	tier.Need(t, tier.Full)
 	t.Parallel()
 	testORM(t, postgres.Get(t), "DATABASE_URL/before/cut/3", "DATABASE_URL/after/cut/5")
 }

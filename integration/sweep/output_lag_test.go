@@ -8,9 +8,11 @@ import (
 	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge/cause"
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
+	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
 
 func TestOutputLag(t *testing.T) {
+	tier.Need(t, tier.Full)
 	t.Parallel()
 	flags := []string{"--topic", "invoices:3", "--only", "produce/before/lag"}
 	t.Run("it commits the highest acknowledged offset", func(t *testing.T) {

@@ -25,6 +25,7 @@ func sweepOverlaps(t *testing.T, server sqlServer, design, bug string, flags ...
 }
 
 func TestApplicationBugsOfTwoRequests(t *testing.T) {
+	tier.Need(t, tier.Full)
 	t.Parallel()
 	testApplicationBugsOfTwoRequests(t, postgres.Get(t))
 }
@@ -60,6 +61,7 @@ func testApplicationBugsOfTwoRequests(t *testing.T, server sqlServer) {
 
 // TestRightApplicationsWithTwoRequests has one short sweep. The full tier has one of each design, and the weekly tier five.
 func TestRightApplicationsWithTwoRequests(t *testing.T) {
+	tier.Need(t, tier.Full)
 	t.Parallel()
 	testRightApplicationsWithTwoRequests(t, postgres.Get(t))
 }

@@ -11,9 +11,11 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/model/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
+	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
 
 func TestJoinDuringWork(t *testing.T) {
+	tier.Need(t, tier.Full)
 	t.Parallel()
 	join := pair{"drains", "discards-offsets", "join", append(flagsOf(t, "ledger"), twoPartitions...), problem{outcome: cell.Duplicated, mistake: cause.RepeatsWork}, cell.ExactlyOnce}
 	join.check(t)

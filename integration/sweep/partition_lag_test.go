@@ -18,6 +18,7 @@ import (
 
 // TestPartitionLagOfApplication lets the cancellation of an order overtake that order in one topic, which only its key can prevent.
 func TestPartitionLagOfApplication(t *testing.T) {
+	tier.Need(t, tier.Full)
 	t.Parallel()
 	var requests strings.Builder
 	for n := 1; n <= 4; n++ {
@@ -45,7 +46,6 @@ func TestPartitionLagOfApplication(t *testing.T) {
 		wantCellWith(t, r, lag, overtaken)
 	})
 	t.Run("random keys", func(t *testing.T) {
-		tier.Need(t, tier.Full)
 		t.Parallel()
 		luck, mayWrite := sharedFile(t)
 		r := sweep(t, "random-keys", "--only=lag", "--env=LUCK="+luck, mayWrite)
@@ -53,7 +53,6 @@ func TestPartitionLagOfApplication(t *testing.T) {
 		wantCellWith(t, r, lag, overtaken)
 	})
 	t.Run("the order is the key", func(t *testing.T) {
-		tier.Need(t, tier.Full)
 		t.Parallel()
 		isOfPartition := func(c result.ListedCell) bool { return strings.Contains(c.Name(), "partition") }
 		if r := sweep(t, "", "--list"); len(r.Listed) == 0 || slices.ContainsFunc(r.Listed, isOfPartition) {

@@ -13,11 +13,13 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge/cause"
+	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
 // TestReadModel has programs in which a later order overwrites each row that a fault hits.
 func TestReadModel(t *testing.T) {
+	tier.Need(t, tier.Full)
 	t.Parallel()
 	database := "DATABASE_URL=" + postgres.Get(t).NewDatabase(t, "CREATE TABLE latest (customer text PRIMARY KEY, cents int)")
 	var records, requests string
@@ -73,6 +75,7 @@ func TestReadModel(t *testing.T) {
 
 // TestLateRetryInTopic has a topic whose last values count. Its fault at a Produce gets a second cell, for a record that comes alone.
 func TestLateRetryInTopic(t *testing.T) {
+	tier.Need(t, tier.Full)
 	t.Parallel()
 	const name = "produce/before/fatal/first"
 	r := sweepService(t, nil, "forward", "retries-later", "--last", "invoices=cents", "--only", name)

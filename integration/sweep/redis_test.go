@@ -45,6 +45,7 @@ func usersRedis(t *testing.T) string {
 }
 
 func TestDependencyRedis(t *testing.T) {
+	tier.Need(t, tier.Full)
 	t.Parallel()
 	sweep := func(t *testing.T, design, bug string, flags ...string) result.Result {
 		command := service(t, design, bug)
@@ -92,7 +93,6 @@ func TestDependencyRedis(t *testing.T) {
 		wantQuestion(t, r, result.Question{Ignore: []string{"REDIS_URL.deliveries"}, Copies: []string{"REDIS_URL"}}, "deliveries:cem", "5", "4")
 	})
 	t.Run("keys beside tables, with --ignore", func(t *testing.T) {
-		tier.Need(t, tier.Full)
 		wantPass(t, sweep(t, "redis-counter", "", "--only", "REDIS_URL/after/cut/1", "--ignore", "REDIS_URL.deliveries"))
 	})
 	t.Run("a time and a key that varies hide only themselves", func(t *testing.T) {
@@ -103,14 +103,12 @@ func TestDependencyRedis(t *testing.T) {
 		}
 	})
 	t.Run("keys beside tables, with --copy", func(t *testing.T) {
-		tier.Need(t, tier.Full)
 		wantFinding(t, sweep(t, "redis-counter", "", "--only", "REDIS_URL/after/cut/1", "--copy", "REDIS_URL"), problem{outcome: cell.WrongValue, sink: "REDIS_URL.deliveries"})
 	})
 	t.Run("a doubled counter beside a table", func(t *testing.T) {
 		wantFinding(t, sweep(t, "redis-counter", "", "--only", "offset_commit/before/kill/first", "--copy", "REDIS_URL"), problem{outcome: cell.WrongValue, sink: "REDIS_URL.deliveries"})
 	})
 	t.Run("a mark before the work", func(t *testing.T) {
-		tier.Need(t, tier.Full)
 		wantFinding(t, sweep(t, "sql-cache", "marks-first", "--only", "REDIS_URL/after/cut/1"), problem{outcome: cell.Lost, name: "o-02"})
 	})
 }

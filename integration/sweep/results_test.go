@@ -11,6 +11,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/judge/cause"
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
 	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
+	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
 
 // This file has the sweeps whose result does not follow from the outcome of a cell alone.
@@ -66,6 +67,7 @@ func TestAnswerToUndecidedSweep(t *testing.T) {
 
 // TestApplicationWithoutIdempotence loses the response to a Produce, so the client stores an event twice.
 func TestApplicationWithoutIdempotence(t *testing.T) {
+	tier.Need(t, tier.Full)
 	t.Parallel()
 	for name, c := range map[string]struct {
 		application

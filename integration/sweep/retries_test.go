@@ -13,12 +13,10 @@ import (
 
 // TestDependencyBlocked has services whose rows exist before the input is handled.
 func TestDependencyBlocked(t *testing.T) {
+	tier.Need(t, tier.Full)
 	t.Parallel()
 	for _, design := range []string{"sql-updates", "sql-flags", "sql-withdraws"} {
 		t.Run(design, func(t *testing.T) {
-			if design != "sql-updates" {
-				tier.Need(t, tier.Full)
-			}
 			t.Parallel()
 			flags := []string{"--input", "orders=" + ordersFile(t), "--dependency", "DATABASE_URL=" + newDatabase(t, postgres.Get(t), "retries.sql"), "--forbid", "blocked"}
 			stops := pair{design, "retries-bad-record", "garbage", flags, problem{outcome: cell.Blocked, forbiddenBy: "blocked"}, cell.ExactlyOnce}
@@ -40,11 +38,11 @@ func TestDependencyBlocked(t *testing.T) {
 }
 
 func TestDependencySigtermInOutage(t *testing.T) {
+	tier.Need(t, tier.Full)
 	t.Parallel()
 	flags := dependencyFlags(t, nil, "payments")
 	pair{"payments-patient", "commits-at-shutdown", "sigterm-in-outage", flags, problem{outcome: cell.Lost, mistake: cause.CommitsAtShutdown}, cell.ExactlyOnce}.check(t)
 	t.Run("a kill after the grace time is no bug", func(t *testing.T) {
-		tier.Need(t, tier.Full)
 		t.Parallel()
 		flags := append(dependencyFlags(t, postgres.Get(t), "sql-patient"), "--only", "sigterm-in-outage", "--strict")
 		command := append([]string{"--", "sh", "-c", `trap '' TERM; exec "$@"`, "sh"}, service(t, "sql-patient", "")[1:]...)
@@ -53,6 +51,7 @@ func TestDependencySigtermInOutage(t *testing.T) {
 }
 
 func TestServiceThatReadsOnAfterAbort(t *testing.T) {
+	tier.Need(t, tier.Full)
 	t.Parallel()
 	pair{"txn-aborts", "reads-on", "produce/before/fatal", flagsOf(t, "txn"), problem{outcome: cell.Lost, mistake: cause.CommitsPastFailure}, cell.ExactlyOnce}.check(t)
 }

@@ -16,6 +16,7 @@ import (
 
 // TestDependencyRetryTopic has a service whose failed orders go to the topic later.
 func TestDependencyRetryTopic(t *testing.T) {
+	tier.Need(t, tier.Full)
 	t.Parallel()
 	testDependencyRetryTopic(t, postgres.Get(t))
 }

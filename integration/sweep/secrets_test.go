@@ -156,6 +156,7 @@ func TestTableIsNoSecret(t *testing.T) {
 
 // TestRepeatWithOrdinaryPassword has a password that is also the scheme, the user and a part of a path.
 func TestRepeatWithOrdinaryPassword(t *testing.T) {
+	tier.Need(t, tier.Full)
 	t.Parallel()
 	server := httptest.NewServer(nil) // the service does not call it
 	t.Cleanup(server.Close)

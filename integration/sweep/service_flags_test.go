@@ -143,6 +143,7 @@ func TestFailFast(t *testing.T) {
 
 // TestOneCause has one early commit that shows in two cells.
 func TestOneCause(t *testing.T) {
+	tier.Need(t, tier.Full)
 	t.Parallel()
 	r := sweepService(t, nil, "ledger", "commits-first", "--only", "offset_commit/after/kill", "--only", "ahead", "--parallel", "1")
 	again := slices.DeleteFunc(slices.Clone(r.Cells), func(c result.CellResult) bool { return c.BrokeAgain == nil })

@@ -74,6 +74,7 @@ func TestServiceWithTwoRelays(t *testing.T) {
 }
 
 func TestServiceWithResponse(t *testing.T) {
+	tier.Need(t, tier.Full)
 	t.Parallel()
 	flags := append(dependencyFlags(t, nil, "payments"), "--response", "PAYMENTS_URL="+commandtest.WriteFile(t, "rejected.json", `{"errors": true}`))
 	pair{"payments", "ignores-body", "response", flags, problem{outcome: cell.Lost, mistake: cause.CommitsPastFailure}, cell.ExactlyOnce}.check(t)

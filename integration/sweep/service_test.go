@@ -125,6 +125,7 @@ func TestWrongAndRightService(t *testing.T) {
 // TestServiceBugs runs each bug in the cell that is there to find it. TestRightServices and correctPrograms have the corrected programs.
 func TestServiceBugs(t *testing.T) {
 	t.Parallel()
+	seen := map[cause.Mistake]bool{}
 	for _, c := range []struct {
 		design, bug, cell string
 		flags             []string
@@ -175,6 +176,10 @@ func TestServiceBugs(t *testing.T) {
 		{"reminder", "timers-in-memory", "offset_commit/after/kill/first", []string{"--wait", "5s"}, cell.Lost, cause.CommitsEarly, "o-01", ""},
 	} {
 		t.Run(c.design+" "+c.bug+" "+c.cell, func(t *testing.T) {
+			if seen[c.mistake] { // one program for each mistake is enough before a commit
+				tier.Need(t, tier.Full)
+			}
+			seen[c.mistake] = true
 			if c.design == "outbox" { // without input, the sweep waits for more than a minute before it calls a record lost
 				tier.Need(t, tier.Full)
 			}
@@ -253,6 +258,7 @@ func TestRightServices(t *testing.T) {
 }
 
 func TestServiceThatStalls(t *testing.T) {
+	tier.Need(t, tier.Full)
 	t.Parallel()
 	r := sweepService(t, nil, "relay", "stalls", "--only", "fatal")
 	if c := r.Cells[0]; c.Outcome != cell.Stalled || c.Breaks || c.Restarts != 1 || len(r.Findings) != 1 {
@@ -262,6 +268,7 @@ func TestServiceThatStalls(t *testing.T) {
 }
 
 func TestServiceThatWaitsAtGap(t *testing.T) {
+	tier.Need(t, tier.Full)
 	t.Parallel()
 	r := sweepService(t, nil, "tracker", "counts-offsets", "--only", "gaps")
 	if c := r.Cells[0]; c.Outcome != cell.Stalled || !c.Breaks || r.Findings[0].Advice == "" {
@@ -271,6 +278,7 @@ func TestServiceThatWaitsAtGap(t *testing.T) {
 
 // TestAbortTransactions has services whose next process cannot end the transaction of a killed one, which stays open for a minute.
 func TestAbortTransactions(t *testing.T) {
+	tier.Need(t, tier.Full)
 	t.Parallel()
 	for _, c := range []struct {
 		name, bug string

@@ -14,6 +14,7 @@ import (
 
 // TestCheaperStarts has a program that starts a JVM, and then writes a record. The JVM prints its options.
 func TestCheaperStarts(t *testing.T) {
+	tier.Need(t, tier.Full)
 	t.Parallel()
 	tier.RequireProgram(t, "java", "default-jdk-headless")
 	produce := "echo a | " + commandtest.Kcat(t) + ` -P -E -b "$KAFKA_BOOTSTRAP_SERVERS" -t orders -X enable.idempotence=true`

@@ -52,6 +52,7 @@ func TestApplicationWithLog(t *testing.T) {
 }
 
 func TestApplicationWithLeases(t *testing.T) {
+	tier.Need(t, tier.Full)
 	t.Parallel()
 	testApplicationWithLeases(t, postgres.Get(t))
 }

@@ -8,9 +8,11 @@ import (
 	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge/cause"
 	"github.com/fencepostmq/fencepost/internal/sweep/report/result"
+	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
 
 func TestTransactionTimeout(t *testing.T) {
+	tier.Need(t, tier.Full)
 	t.Parallel()
 	const fault = "transaction-timeout"
 	t.Run("it reads on", func(t *testing.T) {

@@ -34,6 +34,7 @@ func aboutRoutes(routes ...string) result.Question {
 }
 
 func TestDependencyRoutes(t *testing.T) {
+	tier.Need(t, tier.Full)
 	t.Parallel()
 	const score, charges, api = "POST /risk/score", "POST /charges", "--dependency=PAYMENTS_URL=stub"
 	sweep := func(t *testing.T, bug string, flags ...string) result.Result {
@@ -53,15 +54,12 @@ func TestDependencyRoutes(t *testing.T) {
 		wantQuestion(t, sweep(t, "no-key", "--ignore="+score), aboutRoutes(charges), "o-02")
 	})
 	t.Run("the answer that it is a query", func(t *testing.T) {
-		tier.Need(t, tier.Full)
 		wantWholePass(t, sweep(t, "", "--ignore="+score, "--calls-key=X-Request-Id"))
 	})
 	t.Run("the answer that it is a bug", func(t *testing.T) {
-		tier.Need(t, tier.Full)
 		wantFinding(t, sweep(t, "no-key", "--calls="+charges), problem{outcome: cell.Duplicated, name: "o-02"})
 	})
 	t.Run("with --effects only --calls names routes", func(t *testing.T) {
-		tier.Need(t, tier.Full)
 		r := sweep(t, "no-key", `--effects=psql -At "$DATABASE_URL" -c "SELECT order_id FROM ledger"`)
 		if wantWholePass(t, r); slices.ContainsFunc(r.Compared, func(s compare.Sink) bool { return strings.Contains(s.Name, "POST") }) {
 			t.Errorf("the sweep has compared %+v", r.Compared)
@@ -82,7 +80,6 @@ func TestDependencyRoutes(t *testing.T) {
 		wantQuestion(t, sweepRequests(t, "", "--only=PAYMENTS_URL/after/kill/POST-orders.post-risk-score"), aboutScore)
 	})
 	t.Run("an application charges twice", func(t *testing.T) {
-		tier.Need(t, tier.Full)
 		wantQuestion(t, sweepRequests(t, "no-key", "--only=PAYMENTS_URL/after/cut", "--ignore="+score), aboutRoutes(charges))
 	})
 }

@@ -45,7 +45,7 @@ func TestAllowKeepsLossOfFurtherRun(t *testing.T) {
 
 // TestAllowHidesNothing allows the broken cells of failing programs. It leaves the kills out, because to allow one also covers other cells.
 func TestAllowHidesNothing(t *testing.T) {
-	tier.Need(t, tier.EndToEnd)
+	tier.Need(t, tier.Full)
 	for name, sweepSeed := range map[string]seedSweeper{
 		"services": servicesOf(designOf), "handlers": servicesOf(handlersOf), "read models": servicesOf(readModelOf), "layouts": servicesOf(layoutOf),
 		"applications": sweepAppSeed,

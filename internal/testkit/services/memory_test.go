@@ -123,7 +123,7 @@ func withMemory(seed uint64, kind string, isWrong bool) *design {
 
 // TestMemory sweeps a wrong and a right service for each kind of state.
 func TestMemory(t *testing.T) {
-	tier.Need(t, tier.EndToEnd)
+	tier.Need(t, tier.Full)
 	for kind, want := range map[string]cause.Mistake{"filter": cause.ForgetsIDs, "cache": cause.KeepsCache, "join": cause.ForgetsState, "window": cause.ForgetsState} {
 		for seed := uint64(1); seed <= 3; seed++ {
 			t.Run(fmt.Sprint(kind, " ", seed), func(t *testing.T) {

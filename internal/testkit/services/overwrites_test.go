@@ -172,7 +172,7 @@ func TestCostOfSums(t *testing.T) {
 
 // TestSlowWorkerAndShorterInput has a correct application whose runs without faults send the next request before the worker has finished.
 func TestSlowWorkerAndShorterInput(t *testing.T) {
-	tier.Need(t, tier.EndToEnd)
+	tier.Need(t, tier.Full)
 	d := appDesignOf(2000008)
 	if r := sweepApp(t, d); d.WorkTime < 2*time.Second || !r.Passed() {
 		t.Error(r)

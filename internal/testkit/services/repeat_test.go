@@ -34,7 +34,7 @@ func withBugs(bugs ...plantedBug) *design {
 
 // TestRepeatAfterFix sweeps a service with two bugs, and fixes one. The command of that finding must then pass, although the other bug is still there.
 func TestRepeatAfterFix(t *testing.T) {
-	tier.Need(t, tier.EndToEnd)
+	tier.Need(t, tier.Full)
 	for i, first := range plantedBugs {
 		for _, second := range plantedBugs[i+1:] {
 			t.Run(first.name+" and "+second.name, func(t *testing.T) {
