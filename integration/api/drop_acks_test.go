@@ -154,7 +154,7 @@ func TestMoveWithOneBroker(t *testing.T) {
 }
 
 func TestVerdictOfSuite(t *testing.T) {
-	plain, noRetry := kgo.DisableIdempotentWrite(), kgo.RecordRetries(0)
+	plain, noRetry, staysConnected := kgo.DisableIdempotentWrite(), kgo.RecordRetries(0), kgo.ConnIdleTimeout(9*time.Minute)
 	warm := func(s stockTest) { s.send(s.client(), "", "takes the rejection of the first batch") }
 	counts := func(want verdict.SuiteCounts) func(kafkatest.Verdict) bool {
 		return func(v kafkatest.Verdict) bool { return *v.Suite == want }
@@ -199,8 +199,21 @@ func TestVerdictOfSuite(t *testing.T) {
 			s.send(s.client(plain, kgo.RequiredAcks(kgo.NoAck())), "o-1", "order")
 			synctest.Wait()
 		}, verdict.ResultPassed, counts(verdict.SuiteCounts{WithoutAcks: 1})},
-		"acks=1":           {func(s stockTest) { s.send(s.client(plain, kgo.RequiredAcks(kgo.LeaderAck())), "o-1", "order") }, verdict.ResultFailed, has(verdict.Duplicated)},
-		"an ignored error": {func(s stockTest) { s.send(s.client(plain, noRetry), "o-1", "order") }, verdict.ResultFailed, has(verdict.Missing)},
+		"acks=1": {func(s stockTest) { s.send(s.client(plain, kgo.RequiredAcks(kgo.LeaderAck())), "o-1", "order") }, verdict.ResultFailed, has(verdict.Duplicated)},
+		"an ignored error": {func(s stockTest) {
+			client := s.client(plain, noRetry)
+			s.send(client, "o-1", "order")
+			client.Close()
+		}, verdict.ResultFailed, has(verdict.Missing)},
+		"an ignored error of a client that is still open": {func(s stockTest) {
+			s.send(s.client(plain, noRetry, staysConnected), "o-1", "order")
+		}, verdict.ResultUndecided, has(verdict.Missing)},
+		"a backoff that is longer than the wait": {func(s stockTest) {
+			const backoff = 90 * time.Second
+			slow := s.client(staysConnected, kgo.MaxVersions(versionsWithoutHint()), kgo.MetadataMinAge(backoff), kgo.RetryBackoffFn(func(int) time.Duration { return backoff }))
+			slow.Produce(context.Background(), kgo.KeyStringRecord("o-1", "order"), nil)
+			s.WaitFired(s.Context(), "nack before produce", 1)
+		}, verdict.ResultUndecided, has(verdict.Missing)},
 		"the key again after a rejection": {func(s stockTest) {
 			s.send(s.client(plain, noRetry), "o-1", "at 10:00")
 			s.send(s.client(), "o-1", "at 10:01")

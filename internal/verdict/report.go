@@ -169,8 +169,9 @@ type Topic struct {
 	marks             *Marks // nil unless the query is WithMarks
 
 	// These are for the verdict of a suite.
-	unproven map[Kind]int // the records of Totals that leave the topic undecided
-	untested int          // see SuiteCounts
+	unproven     map[Kind]int // the records of Totals that leave the topic undecided
+	untested     int          // see SuiteCounts
+	mayStillCome bool         // a client that is still running may retry a record of unproven
 }
 
 // Counts has the number of records and batches of a topic by their outcome.

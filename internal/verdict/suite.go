@@ -42,6 +42,8 @@ func IsOfSuite(q Query) bool { return sharingOf(q).IsSuite }
 func (t *Topic) decidesUnproven() answer {
 	byRetries := answer{text: "letting the producer retry until it has a result"}
 	switch {
+	case t.mayStillCome:
+		return answer{text: "flushing and closing the producer before the test ends: it is still connected, and may still retry"}
 	case t.unproven[Missing] > 0:
 		return either(byRetries, byIdentity(t.Name))
 	case t.unproven[NeverCommitted] > 0:
@@ -57,9 +59,10 @@ const slowRetryNote = "a retry took 400 ms or more, so the program may have give
 type weight int
 
 const (
-	ownDoing weight = iota // the test has that without the shared rules, too
-	untested               // the test has ended before its client has tried again
-	unproven               // the program may have done damage
+	ownDoing     weight = iota // the test has that without the shared rules, too
+	untested                   // the test has ended before its client has tried again
+	unproven                   // the program may have done damage
+	mayStillCome               // the record is not stored, but its client is still running and may have a long backoff
 	proved
 )
 
@@ -68,12 +71,13 @@ func (t *Topic) keepSharedDamage(all *check.Topic, groups []*check.Group, s Shar
 	kept, own := *all, 0
 	kept.Findings, t.unproven = nil, map[Kind]int{}
 	for _, f := range all.Findings {
-		switch weigh(&f, all, s) {
+		switch w := weigh(&f, all, s, open); w {
 		case ownDoing:
 			own++
 		case untested:
 			t.untested++
-		case unproven:
+		case unproven, mayStillCome:
+			t.mayStillCome = t.mayStillCome || w == mayStillCome
 			t.unproven[Kind(f.Kind)]++
 			kept.Findings = append(kept.Findings, f)
 		case proved:
@@ -89,7 +93,7 @@ func (t *Topic) keepSharedDamage(all *check.Topic, groups []*check.Group, s Shar
 }
 
 // weigh decides what a finding of a topic means for a suite.
-func weigh(f *check.Finding, of *check.Topic, s Sharing) weight {
+func weigh(f *check.Finding, of *check.Topic, s Sharing, open map[int64]bool) weight {
 	p := newProblem(f)
 	switch {
 	case p.kind == Reordered, p.kind == Duplicated && p.last.Identified:
@@ -100,6 +104,8 @@ func weigh(f *check.Finding, of *check.Topic, s Sharing) weight {
 		return ownDoing // the broker has rejected the last attempt itself
 	case f.KeyAgain && !p.last.Identified:
 		return unproven // the program may have sent the record again with a new time in its value
+	case p.kind == Missing && isStillRunning(p.last, open):
+		return mayStillCome
 	case !p.awaitsClient():
 		return weightOfGuess(p.guess)
 	case of.IsWrittenAfter(p.last.Outcome):
@@ -124,6 +130,14 @@ func (p *problem) awaitsClient() bool {
 func isKeptFromBroker(send *check.Send, s Sharing) bool {
 	last := send.Copies[len(send.Copies)-1]
 	return slices.ContainsFunc(s.Find(last.Rule), func(r SharedRule) bool { return r.KeepsFromBroker })
+}
+
+// isStillRunning reports whether the client of a send is connected. After a lost response, any open connection may be its new one.
+func isStillRunning(send *check.Send, open map[int64]bool) bool {
+	if send.Outcome.Lost() {
+		return len(open) > 0
+	}
+	return open[send.Outcome.Connection]
 }
 
 // awaitedInSuite returns the number of records that are worth waiting for.

@@ -51,6 +51,14 @@ func (f *Finding) blamed() *Copy {
 	return &f.Copies[0]
 }
 
+// ClientOf returns the id of the client that has done the damage of a finding, or "".
+func ClientOf(f *Finding) string {
+	if len(f.Copies) == 0 {
+		return ""
+	}
+	return f.blamed().Client
+}
+
 // A cause has the findings of all topics that one mistake of one client explains.
 type cause struct {
 	example *Finding
@@ -58,6 +66,7 @@ type cause struct {
 
 	records               int
 	isPartial             bool // a topic has more findings than it lists
+	isProved              bool // in at least one topic
 	topics, tests, before []string
 }
 
@@ -75,10 +84,8 @@ func causesOf(topics []Topic) (all []*cause) {
 			if t.State.Passed() || t.promise.Allows(f.Kind) {
 				continue
 			}
-			k := key{kind: f.Kind, rule: f.Rule, advice: f.Advice}
-			if len(f.Copies) > 0 {
-				k.client = f.blamed().Client
-			} else {
+			k := key{kind: f.Kind, client: ClientOf(f), rule: f.Rule, advice: f.Advice}
+			if len(f.Copies) == 0 {
 				k.text = t.Name + f.Text // a wrong count, or a group that skipped records
 			}
 			if byKey[k] == nil {
@@ -94,6 +101,7 @@ func causesOf(topics []Topic) (all []*cause) {
 
 func (c *cause) add(t *Topic, f *Finding) {
 	c.records += f.Records
+	c.isProved = c.isProved || t.Totals[f.Kind] > t.unproven[f.Kind]
 	c.isPartial = c.isPartial || len(t.Findings) == MaxFindings
 	if n := len(c.topics); n == 0 || c.topics[n-1] != t.Name {
 		c.topics = append(c.topics, t.Name)
@@ -127,7 +135,11 @@ func (c *cause) headline() string {
 	if c.isPartial {
 		records = "at least " + records
 	}
-	return fmt.Sprintf("client %q %s in %s", c.example.blamed().Client, fmt.Sprintf(deeds[c.example.Kind], records), topicsText(c.topics))
+	deed := fmt.Sprintf(deeds[c.example.Kind], records)
+	if c.example.Kind == Missing && !c.isProved {
+		deed = "may have " + deed
+	}
+	return fmt.Sprintf("client %q %s in %s", ClientOf(c.example), deed, topicsText(c.topics))
 }
 
 func (c *cause) write(b *strings.Builder) {
@@ -149,9 +161,6 @@ func (c *cause) write(b *strings.Builder) {
 	}
 	if f.Advice != "" {
 		fmt.Fprintf(b, "    to do: %s\n", f.Advice)
-	}
-	if f.Kind == Missing {
-		b.WriteString("    if the producer was still going to retry, flush or close it before the test ends\n")
 	}
 	if c.topic.DecidedBy != "" {
 		fmt.Fprintf(b, "    decided by %s\n", c.topic.DecidedBy)

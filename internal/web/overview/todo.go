@@ -66,7 +66,7 @@ type remedy struct {
 func fixesOf(topics []Topic) (tasks []Task) {
 	var all []*remedy
 	byTask := map[Task]*remedy{}
-	add := func(label Statement, advice, topic string, copies ...verdict.Copy) {
+	add := func(label Statement, advice, topic, client string) {
 		if advice == "" {
 			return
 		}
@@ -77,24 +77,24 @@ func fixesOf(topics []Topic) (tasks []Task) {
 		}
 		r := byTask[task]
 		r.topics = text.AppendNew(r.topics, topic)
-		if n := len(copies); n > 0 && copies[n-1].Client != "" {
-			r.clients = text.AppendNew(r.clients, strconv.Quote(copies[n-1].Client))
+		if client != "" {
+			r.clients = text.AppendNew(r.clients, strconv.Quote(client))
 		}
 	}
 	for i := range topics {
 		t := topics[i].whole
 		for _, f := range t.Findings {
 			if t.State == verdict.NotExactlyOnce && verdict.ResultOf(t, verdict.Remark{Finding: f.Kind}) == verdict.ResultFailed {
-				add(toFix, f.Advice, t.Name, f.Copies...)
+				add(toFix, f.Advice, t.Name, verdict.ClientOf(&f))
 			}
 		}
 		if t.State != verdict.Undecided {
 			continue
 		}
-		add(toDecide, t.DecidedBy, t.Name)
+		add(toDecide, t.DecidedBy, t.Name, "")
 		for _, d := range t.Doubts {
 			if !d.Excused {
-				add(toDecide, d.DecidedBy, t.Name)
+				add(toDecide, d.DecidedBy, t.Name, "")
 			}
 		}
 	}
