@@ -27,7 +27,7 @@ func sameRecordOf(d *facts.Delivery, r *facts.Record) sameRecord {
 func StillUnconfirmed(h *facts.History) (all []facts.Delivery) {
 	open := map[sameRecord]facts.Delivery{}
 	for _, b := range batchesOf(h.Unconfirmed, h.Deliveries) {
-		isAtRisk := b.Rule != "" && b.Offset >= 0 && b.TxnID == "" && b.Response != facts.NotRequested
+		isAtRisk := mayBeStoredAgain(b)
 		if !isAtRisk && len(open) == 0 {
 			continue
 		}
@@ -47,6 +47,17 @@ func StillUnconfirmed(h *facts.History) (all []facts.Delivery) {
 		return cmp.Or(a.Compare(&b.Exchange), cmp.Compare(a.Offset, b.Offset))
 	})
 	return all[max(0, len(all)-maxUnconfirmed):]
+}
+
+// mayBeStoredAgain reports whether a fault may make a client repeat a batch that is stored.
+func mayBeStoredAgain(b *batch) bool {
+	switch {
+	case b.Rule == "", b.Offset < 0:
+		return false
+	case b.TxnID != "":
+		return false // a transaction is idempotent, and judged as a whole
+	}
+	return b.Response != facts.NotRequested
 }
 
 func oneRecordOf(d *facts.Delivery, i int) facts.Delivery {
@@ -109,9 +120,8 @@ func (s Sharing) WithoutLateHits(h *facts.History, isOpen map[int64]bool) []fact
 	isLate := map[*facts.Delivery]bool{}
 	for _, attempts := range s.attemptsOfHits(batchesOf(h.Deliveries)) {
 		first, last := attempts[0], attempts[len(attempts)-1]
-		hasResult := last.Response == facts.Success || isRejectedForGood(last)
 		mayRetry := last.Lost() || isOpen[last.Connection]
-		if first.Arrived.After(h.Asked) && !hasResult && mayRetry {
+		if first.Arrived.After(h.Asked) && !hasResult(last) && mayRetry {
 			for _, b := range attempts {
 				isLate[b.Delivery] = true
 			}

@@ -74,7 +74,7 @@ func (s Sharing) attemptsOfHits(all []*batch) (hits [][]*batch) {
 			i, open[same], hits = len(hits), len(hits), append(hits, nil)
 		}
 		hits[i] = append(hits[i], b)
-		if b.Response == facts.Success || isRejectedForGood(b) {
+		if hasResult(b) {
 			delete(open, same)
 		}
 	}
@@ -91,6 +91,9 @@ func (s Sharing) CountHits(deliveries []facts.Delivery) (hits, retries int) {
 	}
 	return len(all), retries
 }
+
+// hasResult reports whether the client has no reason to send a batch again.
+func hasResult(b *batch) bool { return b.Response == facts.Success || isRejectedForGood(b) }
 
 // isRejectedForGood reports whether the broker itself has given an error that no retry cures, as for a record that is too large.
 func isRejectedForGood(b *batch) bool {
@@ -112,8 +115,13 @@ func (c *checker) discountSharedFaults(all []*batch) {
 			c.addFault(facts.Exchange{Arrived: at})
 		}
 	}
+	aborts := abortsIn(c.TxnRequests)
 	for _, attempts := range sharing.attemptsOfHits(all) {
-		c.discountHit(attempts)
+		if aborts.endOnPurpose(attempts) {
+			c.cure(attempts)
+		} else {
+			c.discountHit(attempts)
+		}
 	}
 }
 
@@ -125,10 +133,6 @@ func (c *checker) addFault(e facts.Exchange) {
 
 func (c *checker) discountHit(attempts []*batch) {
 	first, last := attempts[0], attempts[len(attempts)-1]
-	if c.isAbortedOnPurpose(attempts) {
-		c.cure(attempts)
-		return
-	}
 	if !c.hasResultAsWithoutRule(attempts) {
 		c.addFault(first.Exchange)
 		return
@@ -144,17 +148,32 @@ func (c *checker) discountHit(attempts []*batch) {
 	c.cure(attempts)
 }
 
-// isAbortedOnPurpose reports whether the transaction of a batch was aborted before its client could have passed an error on to the
+// aborts has the requests to abort a transaction, by transactional id and in the order of their arrival.
+type aborts map[string][]*facts.Exchange
+
+func abortsIn(requests []facts.TxnRequest) aborts {
+	all := aborts{}
+	for i := range requests {
+		if r := &requests[i]; r.Op == facts.OpAbort {
+			all[r.TxnID] = append(all[r.TxnID], &r.Exchange)
+		}
+	}
+	for _, ofOne := range all {
+		slices.SortFunc(ofOne, (*facts.Exchange).Compare)
+	}
+	return all
+}
+
+// endOnPurpose reports whether the transaction of a batch was aborted before its client could have passed an error on to the
 // program. For example, a test sends a record and rolls back without a flush.
-func (c *checker) isAbortedOnPurpose(attempts []*batch) bool {
+func (a aborts) endOnPurpose(attempts []*batch) bool {
 	first := attempts[0]
-	if first.TxnID == "" || slices.ContainsFunc(attempts, func(b *batch) bool { return !b.Retriable() }) {
+	if slices.ContainsFunc(attempts, func(b *batch) bool { return !b.Retriable() }) {
 		return false
 	}
-	return slices.ContainsFunc(c.TxnRequests, func(r facts.TxnRequest) bool {
-		isSoonAfter := r.Compare(&first.Exchange) > 0 && r.Arrived.Sub(first.Arrived) < AppTimeout
-		return r.Op == facts.OpAbort && r.TxnID == first.TxnID && isSoonAfter
-	})
+	own := a[first.TxnID]
+	next := sort.Search(len(own), func(i int) bool { return own[i].Compare(&first.Exchange) > 0 })
+	return next < len(own) && own[next].Arrived.Sub(first.Arrived) < AppTimeout
 }
 
 // cure makes the rule the cause of no finding about the records of a hit.
