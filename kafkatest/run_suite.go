@@ -104,9 +104,12 @@ func (s *suiteRun) end(hasFailedTest bool) suite.Ending {
 		m.finishLeftOpen()
 	}
 
-	isWhole := !hasFailedTest && ranAllTests()
-	e := s.End(isWhole)
-	if !isWhole && !e.HadClient {
+	extent := suite.Partial
+	if !hasFailedTest && ranAllTests() {
+		extent = suite.Whole
+	}
+	e := s.End(extent)
+	if extent == suite.Partial && !e.HadClient {
 		return e
 	}
 	if hasFailedTest && e.Counts.Hits > 0 {

@@ -152,6 +152,16 @@ func TestSuiteThroughEachEntrance(t *testing.T) {
 			end := ask[web.SuiteEnd](t, main, "POST", "/suite/end", "")
 			return verdict.Worse(test.Result, end.Result), test.Text + end.Text
 		},
+		"JUnit": func(t *testing.T, steps string) (verdict.Result, string) {
+			b, main := startCommandBroker(t, flags...), startCommandBroker(t, "--drop-acks")
+			ask[any](t, b, "POST", "/tests?name=first", "")
+			play(t, b, steps)
+			test := ask[web.Verdict](t, b, "GET", "/verdict?final=true&test=true&wait=1h", "")
+			ask[any](t, b, "DELETE", "/tests", "")
+			ask[any](t, main, "POST", "/suite/parts", string(ask[json.RawMessage](t, b, "GET", "/suite/parts", "")))
+			end := ask[web.SuiteEnd](t, main, "POST", "/suite/end?partial=maybe", "")
+			return verdict.Worse(test.Result, end.Result), test.Text + end.Text
+		},
 		"outside of tests": func(t *testing.T, steps string) (verdict.Result, string) {
 			b := startCommandBroker(t, flags...)
 			play(t, b, steps)

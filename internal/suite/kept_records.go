@@ -46,6 +46,8 @@ type keptTest struct {
 	spell func(verdict.Report) verdict.Report // as in the last Question; nil before the first
 }
 
+func (t keptTest) wantsVerdict() bool { return !t.isAlone && !t.isUnchecked }
+
 // A Question asks for the result at the end of a test or of the suite.
 type Question struct {
 	Wait  time.Duration                       // for clients that may still retry
@@ -106,7 +108,7 @@ func (m *Member) joinRunning(test Test) (bool, error) {
 		return false, err
 	}
 	m.kept.hasOverlap = true
-	if m.kept.isAlone || m.kept.isUnchecked {
+	if !m.kept.wantsVerdict() {
 		m.CountTestWithoutRules()
 	}
 	return true, nil
@@ -135,7 +137,7 @@ func (m *Member) EndTest(ctx context.Context, name string, q Question) (Outcome,
 	switch {
 	case test.hasOverlap:
 		err = m.judgeForRun(ctx, q, "while several tests shared the broker")
-	case !test.isAlone && !test.isUnchecked:
+	case test.wantsVerdict():
 		o, err = m.judgeAtEnd(ctx, q)
 	}
 	if err != nil {
@@ -153,8 +155,8 @@ func (m *Member) Leave() error {
 	return m.restoreRulesLocked()
 }
 
-// EndSuite judges what has happened since the last test, and returns the result of the suite. For isWhole, see Suite.End.
-func (m *Member) EndSuite(ctx context.Context, q Question, isWhole bool) (Ending, error) {
+// EndSuite judges what has happened since the last test, and returns the result of the suite.
+func (m *Member) EndSuite(ctx context.Context, q Question, extent Extent) (Ending, error) {
 	m.turn.Lock()
 	defer m.turn.Unlock()
 	m.mu.Lock()
@@ -166,7 +168,7 @@ func (m *Member) EndSuite(ctx context.Context, q Question, isWhole bool) (Ending
 	}
 	m.kept.spell = q.Spell
 	m.mu.Unlock()
-	if isWhole && m.End(false).Counts.Hits == 0 {
+	if extent == Whole && m.Part().Counts.Hits == 0 {
 		m.server.Finish(ctx) // no client waits for a batch with acks=0, so it may still be on its way
 	}
 	if err := m.judgeForRun(ctx, q, when); err != nil {
@@ -178,7 +180,7 @@ func (m *Member) EndSuite(ctx context.Context, q Question, isWhole bool) (Ending
 	m.timeline.endAll()
 	m.beginVerdictLocked(m.server.Journal.Criteria(), nil)
 	m.isUnread, m.kept.hasSuiteEnded = false, true
-	return m.End(isWhole), nil
+	return m.End(extent), nil
 }
 
 // judgeForRun judges the time since the verdict began, unless somebody else has. Its damage fails the run.
@@ -187,12 +189,17 @@ func (m *Member) judgeForRun(ctx context.Context, q Question, when string) error
 	if m.scope == WholeScope {
 		m.scope = keptScope // more tests follow, or End decides what the suite has left untested
 	}
-	isExcused := m.scope != keptScope || m.kept.isJudged || m.kept.isAlone || m.kept.isUnchecked
-	q.Spell = m.kept.spell
+	scope, test := m.scope, m.kept
 	m.mu.Unlock()
-	if isExcused {
+	switch {
+	case scope != keptScope: // a test with a scenario asks for its own verdict
+		return nil
+	case test.isJudged:
+		return nil
+	case !test.wantsVerdict():
 		return nil
 	}
+	q.Spell = test.spell
 	o, err := m.judgeAtEnd(ctx, q)
 	if err == nil && o.Result != verdict.ResultPassed {
 		m.Fail(Remark{Result: o.Result, When: when, Text: strings.TrimSpace(verdict.Text(o.Report, o.Result) + o.Details)})

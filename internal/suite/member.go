@@ -138,6 +138,12 @@ func (m *Member) recordLocked() {
 	}
 }
 
+// PartSoFar is Part with the rules that are in force.
+func (m *Member) PartSoFar() Part {
+	m.Record()
+	return m.Part()
+}
+
 // AddRule adds a rule while the broker runs. If a test adds it, it replaces the suite's rules for the same requests until that test ends.
 // Otherwise, and always with isBeside, the suite's rules stay.
 func (m *Member) AddRule(rule fault.Rule, isBeside bool) (fault.Rule, error) {
@@ -207,7 +213,7 @@ func (m *Member) Warnings() (all []string) {
 	for _, flag := range slices.Sorted(maps.Keys(m.undone)) {
 		all = append(all, "the reset before a test undoes "+flag+": declare it in the topics of the test")
 	}
-	e := m.End(false)
+	e := m.End(Partial)
 	if why := e.Counts.whyNoRetry(); why != "" {
 		all = append(all, why)
 	} else if e.Counts.Untested > 0 {
@@ -233,7 +239,7 @@ func (m *Member) Unread() (warnings []string, summary string) {
 	if isUnread {
 		warnings = m.Warnings()
 	}
-	if e := m.End(false); e.Counts.Hits > 0 && !hasEnded {
+	if e := m.End(Partial); e.Counts.Hits > 0 && !hasEnded {
 		summary = e.Summary
 	}
 	return warnings, summary

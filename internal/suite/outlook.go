@@ -24,7 +24,7 @@ type Outlook struct {
 func (m *Member) Outlook(r *verdict.Report) Outlook {
 	o := Outlook{
 		Unfired: m.server.Faults.Unfired(), Failure: strings.TrimSpace(ConcludeFinal(*r, nil).Details),
-		Damage: m.End(false).Damage, DropsAcks: m.server.Config.DropsAcks,
+		Damage: m.Part().Damage, DropsAcks: m.server.Config.DropsAcks,
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()

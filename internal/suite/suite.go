@@ -25,13 +25,12 @@ type Suite struct {
 	mu        sync.Mutex
 	counts    Counts
 	hadClient bool
-	damage    []Remark       // that has failed no test
-	result    verdict.Result // of all such damage, also beyond maxRemarks
+	damage    []Remark // that has failed no test; it always has the worst
 }
 
 // New returns a suite whose tests share these rules.
 func New(rules []fault.Rule) *Suite {
-	s := &Suite{rules: rules, result: verdict.ResultPassed}
+	s := &Suite{rules: rules}
 	for _, rule := range rules {
 		s.tally.Record(fault.Status{Rule: rule, NearMiss: "no broker had it: do the tests use Fencepost, without rules of their own?"})
 	}
@@ -60,10 +59,19 @@ func (r Remark) String() string {
 func (s *Suite) Fail(damage Remark) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.result = verdict.Worse(s.result, damage.Result)
 	if len(s.damage) < maxRemarks {
 		s.damage = append(s.damage, damage)
+	} else if worst := worstOf(s.damage); verdict.Worse(worst, damage.Result) != worst {
+		s.damage[maxRemarks-1] = damage
 	}
+}
+
+func worstOf(remarks []Remark) verdict.Result {
+	worst := verdict.ResultPassed
+	for _, r := range remarks {
+		worst = verdict.Worse(worst, r.Result)
+	}
+	return worst
 }
 
 // CountTestWithoutRules counts a test that has left the suite, or has a rule of its own instead.
@@ -81,7 +89,7 @@ func (s *Suite) recount(before, now Counts) {
 func (s *Suite) restart() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.counts, s.damage, s.result = Counts{}, nil, verdict.ResultPassed
+	s.counts, s.damage = Counts{}, nil
 }
 
 func (s *Suite) noteClient() {
@@ -96,6 +104,13 @@ type Part struct {
 	HadClient bool           `json:"had_client"`
 	Rules     []fault.Status `json:"rules"`
 	Damage    []Remark       `json:"damage"`
+}
+
+// Part returns what the suite knows so far.
+func (s *Suite) Part() Part {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return Part{Counts: s.counts, HadClient: s.hadClient, Rules: s.tally.Status(), Damage: slices.Clone(s.damage)}
 }
 
 // Include adds the tests of another suite.
@@ -125,40 +140,49 @@ func (e Ending) ExitCode() int {
 	return map[verdict.Result]int{verdict.ResultFailed: 1, verdict.ResultUndecided: 3}[e.Result]
 }
 
-// End returns the result. isWhole means that all tests ran and passed. Otherwise a rule may be for a test that did not get so far,
-// and what went untested is only a warning.
-func (s *Suite) End(isWhole bool) Ending {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	e := Ending{Result: s.result, Summary: s.counts.summary(s.rules)}
-	e.Part = Part{Counts: s.counts, HadClient: s.hadClient, Rules: s.tally.Status(), Damage: slices.Clone(s.damage)}
-	weight := verdict.ResultPassed
-	if isWhole {
-		weight = verdict.ResultUndecided
-	}
-	for _, why := range e.whyUntested(isWhole) {
-		e.Untested = append(e.Untested, Remark{Result: weight, Text: why})
-		e.Result = verdict.Worse(e.Result, weight)
-	}
+// An Extent says how much of a suite has run.
+type Extent int
+
+const (
+	// Whole means that all tests ran and passed.
+	Whole Extent = iota
+	// Partial means that a rule may be for a test that did not get so far. What went untested is only a warning.
+	Partial
+	// MaybePartial is for a runner that cannot tell, such as JUnit. The suite is undecided only if it wrote records and tested no retry.
+	MaybePartial
+)
+
+// End returns the result.
+func (s *Suite) End(extent Extent) Ending {
+	e := Ending{Part: s.Part()}
+	e.Summary, e.Untested = e.Counts.summary(s.rules), e.untested(extent)
+	e.Result = worstOf(slices.Concat(e.Damage, e.Untested))
 	return e
 }
 
-// whyUntested returns the reasons why the run shows nothing about a rule.
-func (p *Part) whyUntested(isWhole bool) (reasons []string) {
+// untested returns the reasons why the run shows nothing about a rule.
+func (p *Part) untested(extent Extent) (reasons []Remark) {
+	add := func(isUndecided bool, why string) {
+		r := Remark{Result: verdict.ResultPassed, Text: why}
+		if isUndecided {
+			r.Result = verdict.ResultUndecided
+		}
+		reasons = append(reasons, r)
+	}
 	if !p.HadClient && p.Counts.TestsWithoutRules == 0 {
-		if isWhole {
-			reasons = append(reasons, "no client connected, so nothing was tested. Do the tests use Fencepost's address?")
+		if extent == Whole {
+			add(true, "no client connected, so nothing was tested. Do the tests use Fencepost's address?")
 		}
 		return reasons
 	}
 	if why := p.Counts.whyNoRetry(); why != "" {
-		reasons = append(reasons, why)
+		add(extent != Partial, why)
 	}
 	// Without any of these, the tests only read or administer, or the reason above says it all.
 	mayHaveWritten := p.Counts.Hits+p.Counts.Spared+p.Counts.TestsWithoutRules > 0
 	for _, status := range p.Rules {
 		if status.Fired == 0 && (mayHaveWritten || !isForProduce(status.Rule)) {
-			reasons = append(reasons, neverFired(status))
+			add(extent == Whole, neverFired(status))
 		}
 	}
 	return reasons

@@ -66,6 +66,7 @@ func (s *Server) routes() []route {
 		{"POST", "/tests", []string{"name", "label", "alone"}, s.beginTest},
 		{"DELETE", "/tests", []string{"name", "label", "failed", "wait", "language"}, s.endTest},
 		{"POST", "/suite/end", []string{"partial", "wait", "language"}, s.endSuite},
+		{"GET", "/suite/parts", nil, s.ownPart},
 		{"POST", "/suite/parts", nil, s.includePart},
 		{"GET", "/warnings", nil, s.warnings},
 		{"POST", "/reset", nil, s.reset},

@@ -116,8 +116,20 @@ func (s *Server) endTest(w http.ResponseWriter, r *http.Request) error {
 	return writeJSON(w, http.StatusOK, NewVerdict(o.Report, o.Conclusion))
 }
 
+// parseExtent reads the parameter partial.
+func parseExtent(values url.Values) (suite.Extent, error) {
+	if values.Get("partial") == "maybe" {
+		return suite.MaybePartial, nil
+	}
+	isPartial, err := parseBool(values, "partial")
+	if isPartial {
+		return suite.Partial, err
+	}
+	return suite.Whole, err
+}
+
 func (s *Server) endSuite(w http.ResponseWriter, r *http.Request) error {
-	isPartial, err := parseBool(r.URL.Query(), "partial")
+	extent, err := parseExtent(r.URL.Query())
 	if err != nil {
 		return err
 	}
@@ -125,7 +137,7 @@ func (s *Server) endSuite(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	e, err := s.o.Suite.EndSuite(r.Context(), q, !isPartial)
+	e, err := s.o.Suite.EndSuite(r.Context(), q, extent)
 	if err != nil {
 		return err
 	}
@@ -135,6 +147,10 @@ func (s *Server) endSuite(w http.ResponseWriter, r *http.Request) error {
 	}
 	fmt.Fprintf(&lines, "fencepost: %s\n", e.Summary)
 	return writeJSON(w, http.StatusOK, SuiteEnd{Result: e.Result, OK: e.Result == verdict.ResultPassed, ExitCode: e.ExitCode(), Text: lines.String(), Part: &e.Part})
+}
+
+func (s *Server) ownPart(w http.ResponseWriter, _ *http.Request) error {
+	return writeJSON(w, http.StatusOK, map[string]suite.Part{"part": s.o.Suite.PartSoFar()})
 }
 
 func (s *Server) includePart(w http.ResponseWriter, r *http.Request) error {

@@ -773,7 +773,7 @@ paths:
         The suite fails for damage that no single test was blamed for. It is undecided if it tested no retry, if no client connected, or if a rule of the flags never fired.
         A later test begins a new suite.
       parameters:
-        - {name: partial, in: query, description: "Not all tests ran, or some failed. What went untested is then only a warning.", schema: {type: boolean}}
+        - {name: partial, in: query, description: "Not all tests ran, or some failed. What went untested is then only a warning. With `maybe`, only a suite that wrote records and tested no retry is undecided.", schema: {type: string, enum: ["true", "false", maybe]}}
         - {name: wait, in: query, description: "How long a client may still retry, such as `5s`.", schema: {type: string}}
         - {name: language, in: query, description: Name the options of this package instead of flags., schema: {type: string, enum: [java, node, python]}}
       responses:
@@ -782,6 +782,13 @@ paths:
           content: {application/json: {schema: {$ref: "#/components/schemas/SuiteEnd"}, examples: {passed: {value: {result: passed, ok: true, exit_code: 0, text: "fencepost: dropped acks for 6 batches; all 6 were retried; redelivery to consumers was not tested\n", part: {}}}}}}
         "400": {$ref: "#/components/responses/Bad"}
   /suite/parts:
+    get:
+      summary: What the tests of this broker have tested so far
+      description: It ends nothing. Send the response to the broker that ends the suite.
+      responses:
+        "200":
+          description: Only the field `part`.
+          content: {application/json: {schema: {type: object, properties: {part: {type: object}}}, examples: {none: {value: {part: {}}}}}}
     post:
       summary: Add the tests of another broker to this suite
       description: For workers that have a broker each. Send what `/suite/end` of a worker's broker returned.

@@ -171,6 +171,40 @@ class DropAcksTest {
     assertThat(failures.get("hasARule")).contains("only say what passes");
   }
 
+  @EmbeddedKafka(topics = "orders")
+  static class WithoutAcks {
+    @Test
+    void sends(EmbeddedKafkaKraftBroker broker) {
+      send(broker, "o-8", Map.of("acks", "0", "enable.idempotence", false));
+      broker.fencepost().waitRecords("orders", 1);
+    }
+  }
+
+  @SpringJUnitConfig(WithContextTest.Empty.class)
+  @DirtiesContext
+  @EmbeddedKafka(topics = "orders")
+  static class WithAcks {
+    @Test
+    void sends(@Autowired EmbeddedKafkaBroker broker) {
+      send(broker, "o-9", true);
+    }
+  }
+
+  @EmbeddedKafka
+  static class WithoutClient {
+    @Test
+    void readsASetting() {}
+  }
+
+  @Test
+  void runWithoutARetryIsUndecided() {
+    Map<String, String> failures = failuresOf(2, WithoutAcks.class, WithoutClient.class);
+    assertThat(failures).containsOnlyKeys("JUnit Jupiter");
+    assertThat(failures.get("JUnit Jupiter")).contains("UNDECIDED", "acks=0");
+    assertThat(failuresOf(2, WithAcks.class, WithoutAcks.class)).isEmpty();
+    assertThat(failuresOf(1, WithoutClient.class)).isEmpty();
+  }
+
   @Test
   void brokerOfATestIsJudgedAtItsEnd() {
     var broker = new EmbeddedKafkaKraftBroker(1, 1);

@@ -39,8 +39,12 @@ final class Suites {
 
   /** Sends one record to the topic orders. */
   static void send(EmbeddedKafkaBroker broker, String key, boolean isIdempotent) {
+    send(broker, key, Map.of("enable.idempotence", isIdempotent));
+  }
+
+  static void send(EmbeddedKafkaBroker broker, String key, Map<String, Object> settings) {
     Map<String, Object> config = KafkaTestUtils.producerProps(broker);
-    config.put("enable.idempotence", isIdempotent);
+    config.putAll(settings);
     try (var producer = new KafkaProducer<>(config, new StringSerializer(), new StringSerializer())) {
       producer.send(new ProducerRecord<>("orders", 0, key, "an order"));
     }

@@ -76,6 +76,7 @@ final class DroppedAcks {
     try {
       judgeOutsideOfTests("");
       end();
+      SuiteEnd.include(broker);
       String failures = String.join("\n", outsideOfTests);
       outsideOfTests.clear();
       if (!failures.isEmpty()) {

@@ -36,6 +36,7 @@ public final class EmbeddedKafkaCondition
   /** Starts the broker here, because no later callback comes before the static fields of the class are set. */
   @Override
   public ConditionEvaluationResult evaluateExecutionCondition(ExtensionContext context) {
+    SuiteEnd.judgeAfterAllTests(context);
     if (context.getElement().orElse(null) instanceof Class<?> tests && !hasSpringContext(context)) {
       EmbeddedKafka annotation = AnnotatedElementUtils.findMergedAnnotation(tests, EmbeddedKafka.class);
       if (annotation != null) { // else it is a nested class, which finds the broker in the store of its parent
