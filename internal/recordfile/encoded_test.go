@@ -70,3 +70,11 @@ func TestReplacedBytes(t *testing.T) {
 		}
 	}
 }
+
+func TestListThatFitsItsSchema(t *testing.T) {
+	for values, hasNote := range map[string]bool{"": true, "upload.proto:Upload": false} {
+		if f, err := readEncoded(t, "upload.json", "", values, ""); err != nil || (f.Note != "") != hasNote {
+			t.Errorf("with the schema %q: got %+v, %v", values, f, err)
+		}
+	}
+}

@@ -37,6 +37,9 @@ func noteOnComment(entries []entry) string {
 // noteOnWrappedList returns a note for a value that holds the records, as the response of an API does.
 func (o Options) noteOnWrappedList(entries []entry) string {
 	first := []byte(entries[0].text)
+	if o.fitsSchema(first) {
+		return "" // the list is a part of the message, and its elements would not fit
+	}
 	isAll := len(entries) == 1 && !o.inFolder // otherwise a list is usually a part of an event, such as the items of an order
 	var list []json.RawMessage
 	if isAll && json.Unmarshal(first, &list) == nil && len(list) > 1 {
@@ -54,6 +57,14 @@ func (o Options) noteOnWrappedList(entries []entry) string {
 		}
 	}
 	return ""
+}
+
+func (o Options) fitsSchema(value []byte) bool {
+	if !o.Schemas.Has(o.Topic, false) {
+		return false
+	}
+	_, _, err := o.Schemas.Encode(o.Topic, false, value)
+	return err == nil
 }
 
 // maxFieldName is the length of the longest name of a field that a note prints.
