@@ -11,8 +11,8 @@ import (
 	"github.com/fencepostmq/fencepost/internal/verdict"
 )
 
-// judge describes the outcome of a cell, and reports whether it fails the test, as an undecided cell does.
-func (r *result) judge(c cell.Cell, s *settings) (report string, fails bool) {
+// decide also returns what the decision is made from.
+func (r *result) decide(c cell.Cell) (ended.Decision, ended.End, verdict.Report) {
 	end := ended.End{
 		Hung: r.hung, Reached: r.isReached(),
 		BeforeProduce: r.reaction.BeforeProduce, SentAgain: r.reaction.SentAgain, Waited: r.returnedAt.Sub(r.reaction.FiredAt),
@@ -24,6 +24,15 @@ func (r *result) judge(c cell.Cell, s *settings) (report string, fails bool) {
 	}
 	mayVary := func(topic string) bool { return !slices.Contains(r.counted, topic) }
 	d := ended.Decide(c, end, &v, ended.Rules{Criteria: r.criteria, MayGiveUp: true, HangBreaks: true, MayVary: mayVary})
+	if d.HasOnlyWaited && r.isWaitUnproven {
+		d.Breaks, d.Excuse, d.Unproven = true, "", "in two runs the test got no CPU for so long that it can't tell whether the function waited; try a quieter machine"
+	}
+	return d, end, v
+}
+
+// judge describes the outcome of a cell, and reports whether it fails the test, as an undecided cell does.
+func (r *result) judge(c cell.Cell, s *settings) (report string, fails bool) {
+	d, end, v := r.decide(c)
 	lines := []string{fmt.Sprintf("%s: with the fault %q, %s", d.Outcome, c.Rule, r.ending())}
 	state := d.Result()
 	if state != verdict.ResultPassed && s.Allows(c, d.Outcome, &v) {

@@ -26,6 +26,9 @@ const (
 
 // A result is what has happened in a run. It is plain data, because a broker cannot be used outside its bubble.
 type result struct {
+	gaps           []gap // during the call, in real time
+	isWaitUnproven bool  // the process was starved in this run and in the one before
+
 	err         error // of the function
 	hung        bool  // the function was still running at the limit
 	limit       time.Duration

@@ -74,8 +74,12 @@ func (r run) record() (*result, error) {
 	s := server.Of(b)
 	played := &result{limit: r.limit, realTime: r.realTime, criteria: s.Journal.Criteria(), counted: r.counted}
 	began := time.Now()
+	stopWatch := func() []gap { return nil }
+	if r.realTime {
+		stopWatch = watchForGaps()
+	}
 	played.hung, played.err = r.call(b)
-	played.returnedAt = time.Now()
+	played.returnedAt, played.gaps = time.Now(), stopWatch()
 	played.took = played.returnedAt.Sub(began)
 	_, played.connections = b.Connections() // before Finish, which connects to each port
 	server.Of(b).Finish(context.Background())

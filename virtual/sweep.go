@@ -122,7 +122,7 @@ func testCell(t *testing.T, r run) bool {
 	t.Run(r.cell.Name(), func(t *testing.T) {
 		t.Helper()
 		var played *result
-		if played, err = r.play(t); err != nil {
+		if played, err = r.playConfirmed(t); err != nil {
 			t.Fatal(err)
 		}
 		r.coverage.add(*r.cell, played, r.settings)

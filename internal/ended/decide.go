@@ -27,6 +27,8 @@ type Decision struct {
 	Breaks  bool
 	Excuse  string // why an error is right although a retry cures the fault, or "". With Strict, the cell still breaks
 
+	HasOnlyWaited bool // nothing but the time since the fault excuses the error
+
 	Unproven string // why a correct program may break the cell, too, or ""
 }
 
@@ -65,6 +67,8 @@ func Decide(c cell.Cell, end End, v *verdict.Report, rules Rules) (d Decision) {
 	case d.Outcome == cell.ProgramFailed && d.Breaks:
 		d.Excuse = rules.excuseOfError(c, end)
 		d.Breaks = d.Excuse == "" || rules.Strict
+		end.Waited = 0
+		d.HasOnlyWaited = !d.Breaks && rules.excuseOfError(c, end) == ""
 	}
 	return d
 }
@@ -91,8 +95,8 @@ func CountedTopics(v *verdict.Report) (names []string) {
 	return names
 }
 
-// patience is the time after a fault from which an error counts as a deadline, and not as a missing retry.
-const patience = time.Second
+// Patience is the time after a fault from which an error counts as a deadline, and not as a missing retry.
+const Patience = time.Second
 
 // excuseOfError returns why a program was right to give up, or "".
 func (r Rules) excuseOfError(c cell.Cell, end End) string {
@@ -108,7 +112,7 @@ func (r Rules) excuseOfError(c cell.Cell, end End) string {
 		return notStarted
 	case end.SentAgain: // and has used up its retries
 		return "the client has sent the request again"
-	case end.Waited >= patience: // for example, the deadline of a send has come before the client's request timeout
+	case end.Waited >= Patience: // for example, the deadline of a send has come before the client's request timeout
 		return fmt.Sprintf("the function has waited %s since the fault", end.Waited.Round(time.Millisecond))
 	}
 	return ""
