@@ -172,6 +172,9 @@ func markRepeats(rows []Row, expected int) (marked bool) {
 
 // markExtraWrites marks the writes to the sink beyond the expected number.
 func markExtraWrites(rows []Row, expected int) (marked bool) {
+	if markRepeatedRequests(rows) {
+		return true
+	}
 	written := 0
 	for i := range rows {
 		if !rows[i].Faulty.changedSink() {
@@ -179,6 +182,32 @@ func markExtraWrites(rows []Row, expected int) (marked bool) {
 		}
 		written++
 		if written > expected {
+			rows[i].Faulty.Mark, marked = markAgain, true
+		}
+	}
+	return marked
+}
+
+// markRepeatedRequests is markExtraWrites for a record with different writes to the sink, such as LPUSH and LTRIM. It marks each that has
+// run more often than without the fault. It marks nothing if the fault has caused a new kind of write, which may replace any other.
+func markRepeatedRequests(rows []Row) (marked bool) {
+	var usual []*Step
+	for _, row := range rows {
+		if row.Usual.changedSink() {
+			usual = append(usual, row.Usual.step)
+		}
+	}
+	isNew := func(r Row) bool { return r.Faulty.changedSink() && !slices.ContainsFunc(usual, r.Faulty.step.IsLike) }
+	if len(usual) == 0 || lists.Every(usual, usual[0].IsLike) || slices.ContainsFunc(rows, isNew) {
+		return false
+	}
+	for i := range rows {
+		if !rows[i].Faulty.changedSink() {
+			continue
+		}
+		if n := slices.IndexFunc(usual, rows[i].Faulty.step.IsLike); n >= 0 {
+			usual = slices.Delete(usual, n, n+1)
+		} else {
 			rows[i].Faulty.Mark, marked = markAgain, true
 		}
 	}

@@ -46,7 +46,7 @@ func TestMarkRepeats(t *testing.T) {
 		"wffwc": "..!!.",
 		"wf":    ".!",
 	} {
-		write := Line{step: &Step{Role: Request, ToSink: true, Took: true}}
+		write := Line{step: &Step{Act: &trace.Act{}, Role: Request, ToSink: true, Took: true}}
 		commit := Line{step: &Step{Role: Commit}}
 		var rows []Row
 		for _, letter := range steps {
@@ -60,5 +60,16 @@ func TestMarkRepeats(t *testing.T) {
 		if got != want {
 			t.Errorf("%s has the marks %s, want %s", steps, got, want)
 		}
+	}
+}
+
+func TestMarkRepeatAmongDifferentWrites(t *testing.T) {
+	write := func(shape string) Line {
+		return Line{step: &Step{Act: &trace.Act{Shape: shape}, Role: Request, ToSink: true, Took: true}}
+	}
+	push, trim := write("LPUSH"), write("LTRIM")
+	rows := []Row{{push, push}, {Faulty: push}, {trim, trim}}
+	if markRepeats(rows, 2); rows[1].Faulty.Mark != markAgain || rows[2].Faulty.Mark != "" {
+		t.Errorf("the second LPUSH has the mark %q, and LTRIM %q", rows[1].Faulty.Mark, rows[2].Faulty.Mark)
 	}
 }
