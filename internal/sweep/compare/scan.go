@@ -3,9 +3,12 @@ package compare
 import (
 	"bytes"
 	"hash/crc32"
+	"iter"
 	"slices"
 	"strings"
 	"unicode/utf8"
+
+	"github.com/fencepostmq/fencepost/internal/text"
 )
 
 const (
@@ -32,6 +35,24 @@ func eachField(r *Record, f func(n int, field []byte)) {
 func isBinary(field []byte) bool {
 	return !utf8.Valid(field) || bytes.HasPrefix(field, []byte("\n")) || slices.ContainsFunc(field, isControl)
 }
+
+// embeddedTexts yields the parts of a binary field that are JSON, lines of a table, or the path of a call. One unreadable record
+// in a batch must not hide the short ids of the others. Other text is left out, because its end may depend on the next byte.
+func embeddedTexts(field []byte) iter.Seq[[]byte] {
+	return func(yield func([]byte) bool) {
+		if !isBinary(field) {
+			return
+		}
+		isNoText := func(r rune) bool { return r == utf8.RuneError || r < ' ' && isControl(byte(r)) }
+		for part := range bytes.FieldsFuncSeq(field, isNoText) {
+			if embeddedText().Match(part) && !yield(bytes.TrimLeft(part, "\n")) {
+				return
+			}
+		}
+	}
+}
+
+var embeddedText = text.Regexp(`":|[,|\t].*\n|\n.*[,|\t]|^(POST|PUT|PATCH|DELETE) /`)
 
 // isControl reports whether a byte is a control character that text does not have.
 func isControl(c byte) bool {
@@ -146,7 +167,12 @@ func (s *scanner) matches(r *Record) []wordMatch {
 	if len(s.index.ids) == 0 {
 		return nil
 	}
-	eachField(r, s.scan)
+	eachField(r, func(n int, field []byte) {
+		s.scan(n, field)
+		for part := range embeddedTexts(field) {
+			s.scan(n, part)
+		}
+	})
 	slices.SortFunc(s.seen, func(a, b wordMatch) int {
 		if a.word != b.word {
 			return int(a.word - b.word)

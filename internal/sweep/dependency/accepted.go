@@ -3,6 +3,7 @@ package dependency
 import (
 	"bytes"
 	"compress/gzip"
+	"encoding/json"
 	"fmt"
 	"io"
 	"net/http"
@@ -74,8 +75,8 @@ type accepted struct {
 	run       Run
 
 	mu           sync.Mutex
-	calls        map[string][]string // by pattern, or else by route
-	known        map[[2]string]int   // the index in calls, by pattern and identity
+	calls        map[string][]acceptedCall // by pattern, or else by route
+	known        map[[2]string]int         // the index in calls, by pattern and identity
 	count, bytes int
 	isFull       bool // some calls were not kept
 	sharedKey    *SharedKey
@@ -85,7 +86,7 @@ func newAccepted(options Options, base string, run Run) *accepted {
 	if _, hasTables := run.Stub.(database.Reader); hasTables {
 		run.HasID = nil // its calls are statements, and its tables show what they have done
 	}
-	a := &accepted{base: strings.TrimSuffix(base, "/"), key: options.CallsKey, run: run, calls: map[string][]string{}, known: map[[2]string]int{}}
+	a := &accepted{base: strings.TrimSuffix(base, "/"), key: options.CallsKey, run: run, calls: map[string][]acceptedCall{}, known: map[[2]string]int{}}
 	for _, text := range options.Calls {
 		p, _ := parsePattern(text) // Open has checked it
 		a.patterns, a.calls[text] = append(a.patterns, p), nil
@@ -137,9 +138,9 @@ func (a *accepted) add(r *http.Request, body []byte, status int) error {
 		return nil
 	}
 	content := readable(r, body)
-	call := strings.TrimSuffix(r.Method+" "+unescape(r.URL.RequestURI())+" "+content, " ")
+	call := acceptedCall{r.Method + " " + unescape(r.URL.RequestURI()), content}
 	identity := [2]string{name, a.identity(r, content)}
-	lacksID := len(a.patterns) == 0 && !a.run.HasID([]byte(call))
+	lacksID := len(a.patterns) == 0 && !a.run.HasID([]byte(call.String()))
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if lacksID { // such as a metric on a timer; only its route is kept
@@ -150,10 +151,10 @@ func (a *accepted) add(r *http.Request, body []byte, status int) error {
 	}
 	if at, repeated := a.known[identity]; repeated {
 		if r.Method == http.MethodPut { // replaces the earlier one
-			a.bytes += len(call) - len(a.calls[name][at])
+			a.bytes += call.size() - a.calls[name][at].size()
 			a.calls[name][at] = call
 		}
-		if header, key := a.keyOf(r); key != "" && a.sharedKey == nil && a.run.areOfDifferentRecords(a.calls[name][at], call) {
+		if header, key := a.keyOf(r); key != "" && a.sharedKey == nil && a.run.areOfDifferentRecords(a.calls[name][at].String(), call.String()) {
 			a.sharedKey = &SharedKey{name, header, key}
 		}
 		return nil
@@ -168,7 +169,7 @@ func (a *accepted) add(r *http.Request, body []byte, status int) error {
 		a.known[identity] = len(a.calls[name])
 	}
 	a.calls[name] = append(a.calls[name], call)
-	a.bytes += len(call) + len(identity[1])
+	a.bytes += call.size() + len(identity[1])
 	return nil
 }
 
@@ -203,10 +204,8 @@ func (a *accepted) keyOf(r *http.Request) (header, key string) {
 
 // readable returns a body so that the words of the input can be found in it.
 func readable(r *http.Request, body []byte) string {
-	if r.Header.Get("Content-Encoding") == "gzip" {
-		if z, err := gzip.NewReader(bytes.NewReader(body)); err == nil {
-			body, _ = io.ReadAll(io.LimitReader(z, maxBody))
-		}
+	if z, err := gzip.NewReader(bytes.NewReader(body)); err == nil { // an object such as orders.jsonl.gz has no Content-Encoding
+		body, _ = io.ReadAll(io.LimitReader(z, maxBody))
 	}
 	if strings.HasPrefix(r.Header.Get("Content-Type"), "application/x-www-form-urlencoded") {
 		return unescape(string(body))
@@ -230,7 +229,30 @@ func (a *accepted) list() map[string][]string {
 	}
 	all := map[string][]string{}
 	for name, calls := range a.calls {
-		all[name] = slices.Clone(calls)
+		all[name] = nil
+		for _, call := range calls {
+			all[name] = append(all[name], call.outputs()...)
+		}
+	}
+	return all
+}
+
+// An acceptedCall is a request that counts. head has its method and its path.
+type acceptedCall struct{ head, body string }
+
+func (c acceptedCall) String() string { return strings.TrimSuffix(c.head+" "+c.body, " ") }
+
+func (c acceptedCall) size() int { return len(c.head) + len(c.body) }
+
+// outputs returns the call, or one call for each line if its body has JSON lines. Which records share a body depends on timing.
+func (c acceptedCall) outputs() (all []string) {
+	isObject := func(line string) bool { return strings.HasPrefix(line, "{") && json.Valid([]byte(line)) }
+	lines := strings.FieldsFunc(c.body, func(r rune) bool { return r == '\n' || r == '\r' })
+	if isOneDocument := json.Valid([]byte(c.body)); isOneDocument || !slices.ContainsFunc(lines, isObject) {
+		return []string{c.String()}
+	}
+	for _, line := range lines {
+		all = append(all, acceptedCall{c.head, line}.String())
 	}
 	return all
 }
