@@ -150,6 +150,12 @@ var correctPrograms = []struct {
 	{"reads-back", tier.Full, "it ends by itself, and fails unless partition 0 has all its records", func(t *testing.T) {
 		sweepWhole(t, "reads-back")
 	}},
+	{"copies-latest", tier.Full, "it sends only the latest record of each key, on a timer", func(t *testing.T) {
+		wantWholePass(t, sweepCommand(t, nil, withOrders(12, "--input-key=customer", "--topic=latest", "--last=latest", "--expect=at-least-once")(t), pattern(t, "copies-latest")))
+	}},
+	{"uploads", tier.Full, "it uploads each poll as one body, also with a record that it cannot read", func(t *testing.T) {
+		wantWholePass(t, sweepCommand(t, nil, withOrders(20, "--dependency=API=stub", "--calls=PUT /lake/*", "--expect=at-least-once")(t), pattern(t, "uploads")))
+	}},
 	{"steps", tier.Full, "it is in a group but never commits, reads several files in order, and polls a table", func(t *testing.T) {
 		sweepWhole(t, "steps", append(ordersAndPayments(t), "--in-order", withTables(t, "related.sql"))...)
 	}},

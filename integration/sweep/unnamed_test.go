@@ -68,7 +68,8 @@ func TestDependencyRoutes(t *testing.T) {
 	t.Run("calls are the only outputs", func(t *testing.T) {
 		command := service(t, "payments", "no-key")
 		t.Parallel()
-		wantQuestion(t, sweepCommand(t, nil, []string{api, "--input=orders=" + ordersFile(t), "--only=PAYMENTS_URL/after/cut/1"}, command), aboutRoutes(charges), "o-02")
+		withoutIgnore := result.Question{Values: []string{"cut=unproven:" + charges}} // that would leave nothing to compare
+		wantQuestion(t, sweepCommand(t, nil, []string{api, "--input=orders=" + ordersFile(t), "--only=PAYMENTS_URL/after/cut/1"}, command), withoutIgnore, "o-02")
 	})
 
 	sweepRequests := func(t *testing.T, bug string, flags ...string) result.Result {

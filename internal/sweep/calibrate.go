@@ -178,9 +178,18 @@ func (c calibrator) playTwo(ctx context.Context, first, second *play.Script) (a,
 		return a, b, err
 	case ctx.Err() != nil:
 		return a, b, errB
+	case hasHungInBoth(err, b), hasHungInBoth(errB, a):
+		return a, b, cmp.Or(err, errB)
 	}
 	err = fmt.Errorf("%w\nonly one of two runs failed: if they share a port or a directory, use {port} and {dir}, or --parallel 1; %s", errors.Join(err, errB), phrase.See("two-runs-disagree"))
 	return a, b, baseline.SharedStateError{Err: err}
+}
+
+// hasHungInBoth reports whether one run has failed because the program stopped reading, and the other has not finished its input either.
+// A run that gets all records in one Fetch has nothing left to read, so it has no error.
+func hasHungInBoth(err error, other *recording.Recording) bool {
+	_, hasStopped := errors.AsType[play.StuckError](err)
+	return hasStopped && len(other.Fed) > 0 && !recording.ProgressOf(other).IsCommitted(len(other.Fed)-1)
 }
 
 // learn plays a script that calls learnHabits, and returns the program with what that has shown. A consumer may take minutes to notice a topic

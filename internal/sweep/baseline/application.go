@@ -169,6 +169,7 @@ func calibrateApplication(learned *Baseline, first, x, y *recording.Recording) (
 	if b.Profile.Requests == nil {
 		return nil, noRequestWorks(s, x, "without faults no request has both a status below 400 and an effect")
 	}
+	b.findSwaps()
 	b.Outputs, b.Trivia = a.describe(b.Profile.Requests), triviaOf(x)
 	b.findChosenTopics(x, y)
 	b.findUnorderedFields(x, y)

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/fencepostmq/fencepost/internal/ended"
+	"github.com/fencepostmq/fencepost/internal/lists"
 	"github.com/fencepostmq/fencepost/internal/server/count"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare/naming"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
@@ -162,6 +163,7 @@ func profileOf(s *spec.Spec, program spec.ProgramKind, r *recording.Recording) t
 		HasJSONInput: hasJSON && !isEncoded, HasEncodedJSON: hasJSON && isEncoded,
 		Responses: slices.Sorted(maps.Keys(s.ResponseOf)), CallPatterns: s.Calls, Producers: producersOf(r), TopicWrites: topicWrites(r), BusiestPartitions: busiestPartitions(r),
 	}
+	profile.Idempotent = lists.Filter(profile.Outputs, func(topic string) bool { return r.Trace.Topics[naming.InRun(topic, r.Name)].HasIDs })
 	for _, life := range r.Trace.Lives {
 		if life.Instance > trace.SecondInstance {
 			continue // only the first process reads the input

@@ -157,3 +157,12 @@ func (b *Baseline) InDoubt() (sinks []string) {
 	}
 	return sinks
 }
+
+// IsOnlyOutput reports whether a sink is unnamed, and the program writes nowhere else, not even where the sweep can't compare.
+func (b *Baseline) IsOnlyOutput(sink string) bool {
+	u := &b.Unnamed
+	if !u.AreAll || len(u.Varying)+len(u.WithoutID) > 0 {
+		return false
+	}
+	return slices.Equal(b.InDoubt(), []string{sink})
+}

@@ -25,6 +25,7 @@ var table = []*Fault{
 	orderFault,
 	killFault,
 	fatalFault,
+	deadProducerFault,
 	disconnectFault,
 	metadataFault,
 	outageFault,
@@ -73,6 +74,7 @@ var table = []*Fault{
 	retryTopicFault,
 	lateRetryFault,
 	twiceFault,
+	swapFault,
 	slowCommitFault,
 	lostUpdateFault,
 	relayLagFault,
@@ -150,6 +152,14 @@ type AtRequest struct {
 	Moment, Tried  string // if they are "", those of the fault
 	Cells          func(*trial.Profile) ([]trial.Trial, []trial.Untried)
 	Before, AtTrap func(*play.RequestPlayer) // see play.Requests
+	Script         func(*play.Player)        // takes the place of those two, if it is set
+}
+
+func (a *AtRequest) script() func(*play.Player) {
+	if a.Script != nil {
+		return a.Script
+	}
+	return play.Requests(a.Before, a.AtTrap)
 }
 
 // cells returns the cells of one process.
@@ -213,7 +223,7 @@ func ScriptOf(b *baseline.Baseline, c cell.Cell) *play.Script {
 	f := Of(c)
 	script := &play.Script{Aim: f.Aim, Play: f.Script, TwoInstances: f.TwoInstances}
 	if isInApplication(c) {
-		script.Play = play.Requests(f.AtRequest.Before, f.AtRequest.AtTrap)
+		script.Play = f.AtRequest.script()
 	}
 	return script
 }

@@ -2,6 +2,7 @@ package faults
 
 import (
 	"github.com/fencepostmq/fencepost/internal/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/judge/cause"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trace"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
@@ -17,7 +18,7 @@ const (
 // joinFault takes partitions from the program while it has their records in memory, as a deployment or an autoscaler does.
 var joinFault = &Fault{
 	Name: faultJoin, Class: cell.ClassStop, Moment: "a second instance joined while records were in memory", Tried: joinTried,
-	Applies: mayRunTwice, Script: playJoin, Cause: causeOfOrderlyRebalance, TwoInstances: true, NeedsPartitions: true, Slow: true, Lenient: always, Wrong: damage,
+	Applies: mayRunTwice, Script: playJoin, Cause: causeOfJoin, TwoInstances: true, NeedsPartitions: true, Slow: true, Lenient: always, Wrong: damage,
 	Cells: func(profile *trial.Profile) ([]trial.Trial, []trial.Untried) {
 		if why := whyNoHandover(profile, joinTried); why != nil {
 			return nil, why
@@ -31,6 +32,13 @@ var joinFault = &Fault{
 		}
 		return trial.Scripted("fetch", cell.After, faultJoin), nil
 	},
+}
+
+func causeOfJoin(e *cause.Evidence) *cause.Cause {
+	if e.IsSentByTwoRelays() {
+		return sharesWork(e)
+	}
+	return causeOfOrderlyRebalance(e)
 }
 
 // whyBatchesMustStay returns why a program gets no fault that changes which records share a batch, or nil.

@@ -222,8 +222,11 @@ func onlyBegins(p dependency.Point) bool {
 // thinOperation spares an application the cells that would test the same code twice, when a route such as POST /graphql has several operations.
 // It reports whether the cell t exists. It may set t.IsRedundant, so that only --only selects the cell, and it sets t.Kind for a branch.
 func thinOperation(profile *trial.Profile, t *trial.Trial) (exists bool) {
-	if t.Fault == cell.Deadlock {
+	if t.Fault == cell.Deadlock || t.Fault == faultDeadProducer {
 		return true // a process has only one
+	}
+	if t.Fault == faultSwap {
+		return true // it is about what this route does differently
 	}
 	if len(profile.Kinds) == 0 {
 		return true

@@ -79,17 +79,24 @@ func causeOfOvertaken(e *cause.Evidence) *cause.Cause {
 }
 
 // playOvertaken holds the write of a record, and kills the program if it commits the record meanwhile, as with enable.auto.commit=true.
+// If other records have overtaken that one, the program has a pool. Then the record after a commit is held, too, because a pool may
+// take the committed offset for a record that is done.
 func playOvertaken(p *play.Player) {
-	s := p.Stage
 	p.Begin()
 	input := p.Spring()
 	if p.Failed() {
 		return
 	}
-	p.FeedOvertakers(input)
-	isPassed := p.AwaitCommit(s.Input.Locations()[input], commitWait(p))
-	if isPassed && p.Rec.Restarts == 0 { // after a restart, the commit may be that of a process which has made the write itself
-		s.Target.Kill()
+	before := p.CountWrites()
+	isPassed := awaitPassing(p, input)
+	if hasPool := p.CountWrites() > before; hasPool && !isPassed {
+		p.Trap.Release()
+		p.Reach()
+		input, isHeld := p.SpringAfterCommit()
+		isPassed = isHeld && awaitPassing(p, input)
+	}
+	if isPassed {
+		p.Stage.Target.Kill()
 		p.Trap.Drop()
 	} else {
 		p.Rec.IsSpared = true
@@ -97,6 +104,13 @@ func playOvertaken(p *play.Player) {
 	}
 	p.Reach()
 	p.Finish()
+}
+
+// awaitPassing reports whether the program commits a record whose write is held.
+func awaitPassing(p *play.Player, input int) bool {
+	p.FeedOvertakers(input)
+	isCommitted := p.AwaitCommit(p.Stage.Input.Locations()[input], commitWait(p))
+	return isCommitted && p.Rec.Restarts == 0 // after a restart, the commit may be that of a process which has made the write itself
 }
 
 // commitWait returns how long a script waits for a commit while a write cannot finish.

@@ -115,14 +115,17 @@ func feedIntoMemory(p *play.Player, records int) {
 	p.Stage.Sleep(p.Spec.Timers.Wave / 2)
 }
 
-// causeOfOrderlyRebalance adds a note where duplicates are allowed, because a rebalance is no failure.
+// causeOfOrderlyRebalance adds a note to a repeat. A rebalance is no failure, and a commit avoids that repeat, but not the one after a kill.
 func causeOfOrderlyRebalance(e *cause.Evidence) *cause.Cause {
 	c := causeOfRebalance(e)
-	if c == nil || !e.IsRepeat() {
+	if c == nil || !e.IsRepeat() || e.Rec.Restarts > 0 {
 		return c
 	}
-	if e.AllowsDuplicates && e.Rec.Restarts == 0 {
-		c.Note = &note.Note{Name: note.Rebalance, Text: "the program repeats work at an orderly rebalance: it gives partitions up before it has committed their work"}
+	n := &note.Note{Name: note.Rebalance, Text: "the program repeats work at an orderly rebalance: it gives partitions up before it has committed their work"}
+	if e.AllowsDuplicates {
+		c.Note = n
+	} else {
+		c.Remark = n
 	}
 	return c
 }

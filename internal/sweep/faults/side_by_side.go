@@ -98,6 +98,10 @@ func causeOfTwoInstances(e *cause.Evidence) *cause.Cause {
 	if !e.IsRepeat() || slices.ContainsFunc(e.Rec.Lives, func(l lifecycle.Life) bool { return l.End != "" }) {
 		return nil
 	}
+	return sharesWork(e)
+}
+
+func sharesWork(e *cause.Evidence) *cause.Cause {
 	c := &cause.Cause{
 		Text: e.Again() + ", although nothing had failed", Mistake: cause.SharesOutbox,
 		Advice: "let only one instance take each piece of work: lock the rows of an outbox, as with FOR UPDATE SKIP LOCKED, or elect a leader; if it never runs twice, use --instances 1",

@@ -82,13 +82,13 @@ func PossibleServiceTrials(brokers int, upstream bool, dependencies ...string) (
 	profile := trial.Profile{
 		Workload: ended.Workload{Produces: 3, Commits: 3, TxnEnds: 3, Brokers: brokers, Upstream: upstream}, TxnCommits: 3,
 		Inputs: []string{"*"}, Group: trial.DynamicGroup, Records: 1, Partitions: 2, HasWords: true, ForbidsDuplicates: true, Disturbs: true, Instances: 2, Responses: dependencies,
-		Outputs: []string{"*"}, TopicWrites: map[string]count.Writes{"*": {Acks1: true, Together: []int32{1}}}, BusiestPartitions: map[string]int32{"*": 1}, IsOrdered: true,
+		Outputs: []string{"*"}, Idempotent: []string{"*"}, TopicWrites: map[string]count.Writes{"*": {Acks1: true, Together: []int32{1}}}, BusiestPartitions: map[string]int32{"*": 1}, IsOrdered: true,
 	}
 	for _, name := range dependencies {
 		profile.Calls = append(profile.Calls, trial.Calls{Dependency: name, Kind: dependency.HTTP, Points: slices.Repeat([]dependency.Point{{Writes: true}}, dependency.MaxPoints), Streams: anyStream})
 	}
 	shared, withoutInput := profile, profile
-	shared.Acknowledges, withoutInput.Records = 3, 0
+	shared.Acknowledges, shared.TxnEnds, withoutInput.Records = 3, 0, 0
 	var trials []trial.Trial
 	for _, profile := range []*trial.Profile{&profile, &shared, &withoutInput} {
 		planned, _ := Plan(profile)
@@ -131,14 +131,15 @@ func PossibleRequestTrials(dependencies []string) []trial.Trial {
 		Label: "POST /", Route: "POST", Peers: []int{0}, HasKey: true, First: &trial.Point{Requests: "produce"},
 		Processes: []trial.ProcessProfile{{Outputs: []string{"*"}, Produces: 1, Commits: 1, TxnEnds: 1, Acknowledges: 1}},
 	}
+	r.Swap = trial.Swap{Second: 1, Sinks: []string{"*"}}
 	r.Overlaps = []trial.Overlap{{Fault: trial.SlowCommit, Label: r.Label}, {Fault: trial.LostUpdate, Label: r.Label}}
-	reader := trial.ProcessProfile{Instance: 1, Inputs: []string{"*"}, Commits: 1, Group: trial.DynamicGroup, FirstWork: r.First, IsNew: true}
+	reader := trial.ProcessProfile{Instance: 1, Inputs: []string{"*"}, Outputs: []string{"*"}, Commits: 1, Group: trial.DynamicGroup, FirstWork: r.First, IsNew: true}
 	anyWrite := dependency.Point{Writes: true, Txn: &dependency.Transaction{Writes: []dependency.Write{{}}}}
 	r.Processes, r.Openers = append(r.Processes, reader), map[int]*trial.RequestProfile{1: &r}
 	for _, name := range dependencies {
 		r.Calls = append(r.Calls, trial.Calls{Dependency: name, Kind: dependency.HTTP, Points: []dependency.Point{anyWrite}, Streams: anyStream})
 	}
-	all, _ := Plan(&trial.Profile{Workload: ended.Workload{Produces: 1, Brokers: 2}, Requests: []trial.RequestProfile{r}, Lags: anyLags, Responses: dependencies})
+	all, _ := Plan(&trial.Profile{Workload: ended.Workload{Produces: 1, Brokers: 2}, Requests: []trial.RequestProfile{r}, Lags: anyLags, Idempotent: []string{"*"}, Responses: dependencies})
 	for _, name := range dependencies {
 		all = append(all, r.Trial(r.Route, trial.NewHit(cell.Before, cell.Deadlock, "", ""), trial.Point{Dependency: name}))
 	}

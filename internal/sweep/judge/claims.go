@@ -25,7 +25,11 @@ func adviseOnClaim(problems []Problem, r *recording.Recording, b *baseline.Basel
 		switch {
 		case p.Mistake == cause.RelayDrops, p.waitsIn == table:
 			p.ReplaceAdvice(advice)
-		case p.Mistake == "" && p.Sink == phrase.UserName(table): // the record was sent, but its row stays at a status such as SENDING
+		case p.Sink != phrase.UserName(table):
+		case p.Mistake == cause.LacksTransaction: // the relay's last update is no part of the request's transaction
+			p.Mistake = cause.RelayDrops
+			p.ReplaceAdvice(advice)
+		case p.Mistake == "": // the record was sent, but its row stays at a status such as SENDING
 			p.ReplaceAdvice(advice)
 		}
 	}

@@ -49,6 +49,9 @@ func Explain(decision *Decision, r *recording.Recording, b *baseline.Baseline, f
 			decision.Notes = text.AppendNew(decision.Notes, *why.Note)
 			g.excuse = allowedRepeat
 		}
+		if why.Remark != nil {
+			decision.Notes = text.AppendNew(decision.Notes, *why.Remark)
+		}
 		// An excuse usually replaces the cause. But an allowed duplicate still says why the work was repeated, and a moved record where it went.
 		needsCause := g.excuse == nil || g.excuse == allowedRepeat || g.Kind == compare.Moved
 		if !needsCause {

@@ -66,6 +66,7 @@ func judgeService(decision *Decision, r *recording.Recording, b *baseline.Baseli
 	if trial.IsKillInLastFile(r.Cell) {
 		doubtAfterRereading(decision, r, b)
 	}
+	doubtIfPaced(decision.Problems, r, b)
 	if rules.CopiedIDs != nil {
 		doubtAfterCopy(decision.Problems, b.Spec.Input.Index, rules.CopiedIDs(b))
 	}

@@ -43,6 +43,10 @@ func judgeRequests(decision *Decision, r *recording.Recording, b *baseline.Basel
 		decision.Outcome, decision.Note = cell.NotReached, r.Detail
 		return
 	}
+	if rules.Judge != nil {
+		decision.Problems = rules.Judge(r, b)
+		return
+	}
 	if r.Ending != recording.Completed {
 		decision.Problems = problemsOfEnding(decision, r, b, rules, &classified{})
 		return

@@ -17,9 +17,10 @@ import (
 
 // The advice that several causes share.
 const (
-	useOutbox      = "write the event to an outbox table in the same transaction as the rows, and let a relay send it; its readers have to drop repeats"
-	commitAfter    = "commit the offset only after the work is stored, and do not skip a record whose work has failed"
-	keyWithTheWork = "store the idempotency key in the same transaction as the work, first and with a unique constraint"
+	useOutbox        = "write the event to an outbox table in the same transaction as the rows, and let a relay send it; its readers have to drop repeats"
+	respondAfterAcks = "respond only after the broker has acknowledged the record, and with an error if the send has failed"
+	commitAfter      = "commit the offset only after the work is stored, and do not skip a record whose work has failed"
+	keyWithTheWork   = "store the idempotency key in the same transaction as the work, first and with a unique constraint"
 )
 
 func (w writer) cure(m cause.Mistake, advice string) cause.Cause {
@@ -60,7 +61,7 @@ func (end *endState) cureForHandler(request int, sink string, w writer, has []st
 	lacksEvent, lacksRow := phrase.IsTopic(sink), phrase.IsTable(sink)
 	if len(has) == 0 {
 		if lacksEvent {
-			return w.cure(cause.RespondsEarly, "respond only after the broker has acknowledged the record, and with an error if the send has failed")
+			return w.cure(cause.RespondsEarly, respondAfterAcks)
 		}
 		return w.cure(cause.RespondsEarly, "respond only after the work is stored: what waits in memory dies with the process, and a failed write has to fail the request")
 	}
@@ -71,6 +72,8 @@ func (end *endState) cureForHandler(request int, sink string, w writer, has []st
 	switch {
 	case lacksEvent && (hasRow || hasEffect):
 		return w.cure(cause.WritesApart, useOutbox)
+	case lacksEvent && recording.IsGood(end.rec.Requests.Exchanges[request].Status): // another of its events was stored in time
+		return w.cure(cause.RespondsEarly, respondAfterAcks)
 	case lacksRow && hasRow && isRetriedWithKey: // the first attempt has stored the key, so the retry has skipped the work
 		return w.cure(cause.WeakKey, keyWithTheWork)
 	case lacksRow && hasEvent:

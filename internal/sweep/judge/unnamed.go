@@ -3,6 +3,7 @@ package judge
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/lists"
@@ -70,21 +71,44 @@ func askAboutUnnamed(problems []Problem, b *baseline.Baseline) {
 		if !p.IsWrong || sink == "" {
 			continue
 		}
-		naming, why := Naming{Calls: p.Sink}, p.Sink+" may be a query"
-		ifRight, ifOutput := "if it is a query", "if the calls have an effect, use --calls "+text.ShellWord(p.Sink)
-		if redis := b.Spec.UnnamedRedis(sink); redis != "" {
-			naming, why = Naming{Copy: redis}, "the keys of "+p.Sink+" may be a cache or statistics"
-			ifRight, ifOutput = "if they may differ after a fault", "if the keys are outputs, use --copy "+redis
+		isOnly := b.IsOnlyOutput(sink)
+		if isOnly && p.Outcome == cell.Lost {
+			continue // whatever the calls mean, the record is committed and nothing was done for it
 		}
-		offer := phrase.OfferIgnore(ifRight, p.Sink)
-		p.Advice, p.Offer = phrase.JoinClauses(offer.Text, ifOutput), IgnoreOffer{Pattern: offer.Ignores, OtherAdvice: ifOutput}
+		d := sinkDoubtOf(sink, b.Spec)
+		offer := phrase.OfferIgnore(d.ifRight, p.Sink)
+		p.Advice, p.Offer = phrase.JoinClauses(offer.Text, d.ifOutput), IgnoreOffer{Pattern: offer.Ignores, OtherAdvice: d.ifOutput}
+		if isOnly { // --ignore would leave nothing to compare
+			p.ReplaceAdvice(d.ifOutput)
+		}
 		p.Process, p.LeadsToRetry = "", false // what the program has to change is told once the output is named
 		if p.Unproven == "" {
-			naming.Ignore = phrase.IgnorePattern(p.Sink)
-			p.Naming = naming
+			p.Naming = d.Naming
 		}
-		p.Unproven, p.Key = cmp.Or(p.Unproven, why), sink
+		p.Unproven, p.Key = cmp.Or(p.Unproven, d.why), sink
 	}
+}
+
+// A sinkDoubt says why an unnamed sink may be no output, and how the user can answer that.
+type sinkDoubt struct {
+	Naming
+	why, ifRight, ifOutput string
+}
+
+func sinkDoubtOf(sink string, s *spec.Spec) sinkDoubt {
+	name := phrase.UserName(sink)
+	d := sinkDoubt{Naming: Naming{Ignore: phrase.IgnorePattern(name)}, ifRight: "if they may differ after a fault"}
+	if d.Copy = s.UnnamedRedis(sink); d.Copy != "" {
+		d.why, d.ifOutput = "the keys of "+name+" may be a cache or statistics", "if the keys are outputs, use --copy "+d.Copy
+		return d
+	}
+	d.Calls, d.ifOutput = name, "if the calls have an effect, use --calls "+text.ShellWord(name)
+	if strings.HasPrefix(name, "POST ") {
+		d.why, d.ifRight = name+" may be a query", "if it is a query"
+	} else {
+		d.why, d.ifRight = name+" may only update a cache or a status", "if these calls may differ after a fault"
+	}
+	return d
 }
 
 // unnamedProblems returns the problems of an application with a wide baseline: one for each unnamed output that is not as the others imply.

@@ -42,6 +42,9 @@ func (p *Player) Finish() {
 		p.feedAllButLast()
 	}
 	p.Stage.Input.FeedRest()
+	if p.Trial.KeepsBack {
+		p.feedKeptBack()
+	}
 	f := p.newFinisher()
 	for interrupted := 0; !p.Failed(); p.Restart(p.Stage.Reader) {
 		step, v := f.await()
@@ -123,6 +126,7 @@ func (f *finisher) situation(v *stage.Snapshot) pace.Situation {
 	s.SinceInput, s.SinceCommit = sinceInput(p.Stage, v), min(time.Since(f.progress), time.Since(started), time.Since(v.Starting))
 	s.Unassigned, s.MayFlush, s.Stalled = assignments(v) < p.dueAssignments, f.flushed != v.Fired, p.Rec.Stalled
 	s.FirstPass = s.SinceCommit < patience && !v.HasReadAgain()
+	s.MustRestart = p.Trial.KeepsBack
 	s.MayKill = p.Trial.MayKill && !p.Rec.Killed
 	s.MayNeverCommit = !p.Rec.Rechecked && p.mayNeverCommit(v)
 	s.NeverCommits = p.isLikeUncommitted(v)

@@ -127,6 +127,9 @@ func Run(ctx context.Context, at Setting, script *Script, t trial.Trial) (*recor
 		p.Rec.InputEnd = t.InputEnd
 		p.Stage.Input.EndAt(t.InputEnd)
 	}
+	if t.KeepsBack {
+		p.keepBack()
+	}
 	p.Spec.WarnOfNearMisses(p.Stage.NearMisses)
 	if script.Goal != pace.AnyOutputs {
 		p.Stage.Kafka.Trace.CountGroups(p.Base.GroupsIn(p.Rec.Name))

@@ -4,8 +4,11 @@ import (
 	"slices"
 
 	"github.com/fencepostmq/fencepost/internal/cell"
+	"github.com/fencepostmq/fencepost/internal/lists"
+	"github.com/fencepostmq/fencepost/internal/sweep/model/trace"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/trial"
 	"github.com/fencepostmq/fencepost/internal/sweep/play/stage"
+	"github.com/fencepostmq/fencepost/internal/sweep/program/pace"
 )
 
 // This file feeds the records that the program has together with the one that a fault hits.
@@ -39,6 +42,38 @@ func (p *Player) FeedOvertakers(record int) {
 		}
 	}
 	p.Stage.Input.Feed(end)
+}
+
+// SpringAfterCommit waits until the input so far is committed, and arms the trap of the cell again for the next record in a partition
+// with a commit. It reports whether the write of that record is held, and others are left to overtake it.
+func (p *Player) SpringAfterCommit() (record int, isHeld bool) {
+	in := p.Stage.Input
+	at := in.Locations()
+	isOpened := func(l trace.Location) bool { return in.Ends()[l.Partition] > 0 }
+	next := slices.IndexFunc(at[in.Fed():], isOpened)
+	if next < 0 {
+		return 0, false
+	}
+	record = in.Fed() + next
+	if !slices.ContainsFunc(at[record+1:max(record+1, p.visibleUntil(record))], func(l trace.Location) bool { return l.Partition == at[record].Partition }) {
+		return 0, false
+	}
+	in.Feed(record)
+	if v := p.AwaitFor(p.Base.Pace.CommitTime()+p.Spec.Timers.Quiet, func(v *stage.Snapshot) bool { return v.Settled }); !v.Settled {
+		return 0, false
+	}
+	p.Arm()
+	in.Feed(record + 1)
+	if p.AwaitTrap(pace.PastTrap); !p.Triggered() {
+		return 0, false
+	}
+	p.Rec.Aimed = lists.At(record)
+	return record, true
+}
+
+// CountWrites returns how many calls and Produce requests have stored something so far.
+func (p *Player) CountWrites() int {
+	return lists.Count(p.Stage.Kafka.Trace.Acts(), func(a trace.Act) bool { return a.Writes && a.Applied && len(a.Inputs) > 0 })
 }
 
 // visibleUntil returns how many records can be fed without hiding the loss of one, as a newer price hides that of an older one.

@@ -57,6 +57,8 @@ func harm(r *result.Result, f *result.Problem) string {
 	switch {
 	case r.Requests > 0:
 		subject = "a request was"
+	case f.Finding != nil && len(f.Finding.Subjects) == 0 && f.Records > 0: // one record may have several outputs, such as two fields of a hash
+		subject = text.Plural(f.Records, "output was", "outputs were")
 	case f.Records == 1:
 		subject = "1 record was"
 	case f.Records > 1:

@@ -17,14 +17,14 @@ import (
 // controls are the runs without faults that cells ask for, and share.
 type controls struct {
 	mu    sync.Mutex
-	tries map[string][]*runner.Pending // by the baseline, the input and the wait
+	tries map[string][]*runner.Pending // by the baseline, the script, the input and the wait
 }
 
 // beginControl queues a control, unless another cell has. A control that has failed is played again, up to maxTries times.
 func (s *Scheduler) beginControl(run runner.Run) *runner.Pending {
 	run.Trial.Purpose = trial.Control
 	// A baseline has the same Run as its guess, so the controls of the head start count.
-	c, key := s.controls, fmt.Sprintln(run.At.Baseline.Run, run.Trial.InputEnd, run.Trial.LeftOut, run.Trial.Pair, run.At.Spec.Wait, run.Script == play.BatchControl)
+	c, key := s.controls, fmt.Sprintln(run.At.Baseline.Run, run.Trial.InputEnd, run.Trial.LeftOut, run.Trial.Pair, run.At.Spec.Wait, fmt.Sprintf("%p", run.Script))
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if n := len(c.tries[key]); n > 0 {

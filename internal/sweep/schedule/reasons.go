@@ -24,6 +24,7 @@ var reasons = []*reason{
 	shorterInput,
 	notReached,
 	withoutFault,
+	keptBack,
 	stall,
 	withoutAbort,
 	onePartition,

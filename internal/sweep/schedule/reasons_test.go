@@ -68,6 +68,7 @@ func samplePolicies() (all []result.Policy) {
 // provoking gives a run all that any reason needs to apply, apart from its result.
 func provoking(a attempt, program spec.ProgramKind) attempt {
 	a.baseline.Program, a.baseline.Partitions.Inner = program, []string{"steps"}
+	a.baseline.Profile.Commits = 1
 	a.trial.Fault, a.trial.FileDelay = "loading", time.Second
 	a.recording = &recording.Recording{
 		Error: a.recording.Error, Ending: recording.Completed, Killed: true, Aborted: true, MissedInput: true, NextFileAt: 1, ShorterEnd: 1, StuckBefore: 1,

@@ -86,12 +86,12 @@ func (s *Scheduler) record(ctx context.Context, b *baseline.Baseline, t trial.Tr
 			return early.Wait()
 		}
 	}
-	run, play := s.runOf(b, faults.ScriptOf(b, t.Cell), t), s.Runner.Play
+	run, playRun := s.runOf(b, faults.ScriptOf(b, t.Cell), t), s.Runner.Play
 	run.At.Waiting = func(what string) { s.At.Waiting(t.Name() + ": " + what) }
-	if b.Program == spec.Application {
-		play = s.playRequests
+	if b.Program == spec.Application && !t.Swap.IsSet() { // a swap is compared with no other run
+		playRun = s.playRequests
 	}
-	return play(ctx, run)
+	return playRun(ctx, run)
 }
 
 // runOf returns a run that does not report what it waits for.
@@ -115,6 +115,10 @@ func (s *Scheduler) judge(ctx context.Context, b *baseline.Baseline, t trial.Tri
 	}
 	if wait := judge.LateWait(r.Breaking(), rec, b); wait > 0 {
 		rec.Late = s.lateOutputs(b, wait)
+		r = result.Judge(rec, b, s.Policy)
+	}
+	if judge.NeedsPaceControl(r.Breaking(), rec, b) {
+		rec.Paced = s.control(s.runOf(b, play.PaceControl, trial.Trial{}))
 		r = result.Judge(rec, b, s.Policy)
 	}
 	if !r.Breaks && slices.ContainsFunc(r.Problems, func(p result.Problem) bool { return p.IsOpen && p.AwaitsInput() }) {

@@ -1,6 +1,7 @@
 package cause
 
 import (
+	"cmp"
 	"math"
 	"slices"
 
@@ -93,19 +94,21 @@ func (e *Evidence) tookPollForDone() *Cause {
 }
 
 // markIn returns the write of an earlier attempt by which the last one may have taken the record for done, or nil. It is for attempts with equal results.
-// It prefers a call that the last attempt has repeated, or whose table that has read.
-func markIn(a story.Attempts) (mark *story.Step) {
+// It prefers a write whose table the last attempt has read, because a call that both attempts make may only take a lock.
+func markIn(a story.Attempts) *story.Step {
+	var repeated, leftOut *story.Step
 	for _, s := range a.First {
-		isRepeated := slices.ContainsFunc(a.Last, s.IsLike)
 		switch {
 		case !s.Took || s.ToSink || s.Txn == trace.Commits:
-		case isRepeated && s.Kind == trace.Called, slices.ContainsFunc(a.Last, func(later *story.Step) bool { return readsTableOf(later, s) }):
+		case slices.ContainsFunc(a.Last, func(later *story.Step) bool { return readsTableOf(later, s) }):
 			return s
-		case !isRepeated: // a record that is sent again has marked nothing
-			mark = s
+		case !slices.ContainsFunc(a.Last, s.IsLike):
+			leftOut = s
+		case s.Kind == trace.Called: // a record that is sent again has marked nothing
+			repeated = cmp.Or(repeated, s)
 		}
 	}
-	return mark
+	return cmp.Or(repeated, leftOut)
 }
 
 func readsTableOf(read, write *story.Step) bool {

@@ -32,6 +32,7 @@ type Cause struct {
 	Retries bool       // the advice leads to a retry, although not every cure of the Mistake does
 	Mark    string     // of the commit in the timeline
 	Note    *note.Note // that the finding becomes
+	Remark  *note.Note // that is shown beside the finding, which may be that of another fault
 }
 
 // Find returns the cause of the finding. If the recording shows no mistake, the cause only describes the difference.
@@ -257,7 +258,7 @@ func (e *Evidence) causeOfRepeat() *Cause {
 			c.Advice = "leave retries to the producer: idempotence covers only its own, and a record that the program sends again is a new one"
 		}
 		c.Mistake = Resends
-	case slices.ContainsFunc(r.Events, hasFailed):
+	case slices.ContainsFunc(r.Acts, isFailedWork): // an error that only announces a rebalance is no failure
 		c.Text = e.Again() + " after an error"
 		c.Advice = "make the effect idempotent, and do not repeat the work because a later step failed"
 		c.Reach = AtThisFault

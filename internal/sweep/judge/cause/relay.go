@@ -3,6 +3,7 @@ package cause
 import (
 	"slices"
 
+	"github.com/fencepostmq/fencepost/internal/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare/phrase"
@@ -47,6 +48,29 @@ func (e *Evidence) repeatOfRelay() *Cause {
 	}
 	c.Mistake, c.Reach = RepeatsWork, InTopics
 	return c
+}
+
+// IsSentByTwoRelays reports whether two instances have each sent the record's row from an outbox that has it once, with no stop between.
+func (e *Evidence) IsSentByTwoRelays() bool {
+	usualSend := e.Usual.Find((*story.Step).ChangedSink)
+	if !e.IsRepeat() || !e.IsInTopic() || usualSend == nil || e.Path == nil {
+		return false
+	}
+	fillsOutbox := e.fillsOutboxOf(usualSend)
+	rowsIn := func(p *story.Path) int {
+		return lists.Count(p.Steps, func(s story.Step) bool { return fillsOutbox(&s) && s.Access().Inserts() })
+	}
+	if rowsIn(e.Usual) == 0 || rowsIn(e.Path) > rowsIn(e.Usual) {
+		return false
+	}
+	first := e.Path.Find((*story.Step).ChangedSink)
+	second := e.Path.Find(func(s *story.Step) bool { return s.ChangedSink() && s.Instance != first.Instance })
+	if second == nil {
+		return false
+	}
+	return !e.Path.Has(func(s *story.Step) bool {
+		return s.Role == story.Process && first.Seconds < s.Seconds && s.Seconds < second.Seconds
+	})
 }
 
 // ofRelay returns the cause if the lost record has reached an outbox table, and the relay has not sent it from there, or nil.

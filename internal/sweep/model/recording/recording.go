@@ -92,6 +92,9 @@ type Recording struct {
 
 	Late *Late `json:",omitempty"` // nil unless the run has outputs that may only have come late
 
+	// Paced has the outputs of a run without faults whose input came slowly, see play.PaceControl. Mostly there is no such run.
+	Paced compare.Run `json:",omitempty"`
+
 	// HeldBack is how many records have waited for a full batch in a run without faults, see play.BatchControl. Mostly there is no such run.
 	HeldBack int `json:",omitempty"`
 

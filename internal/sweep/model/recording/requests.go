@@ -20,6 +20,8 @@ type RequestRun struct {
 	Overtaken bool
 	// Lag is that of the trial, once its first request is sent.
 	Lag trial.Lag `json:",omitzero"`
+	// Swap is that of the trial, with only the sinks that have lacked the effect of whichever request came first.
+	Swap trial.Swap `json:",omitzero"`
 	// Restarted has the outputs after all processes were stopped and started again, if the run has ended with a wrong state.
 	Restarted compare.Run
 }

@@ -66,6 +66,7 @@ type Profile struct {
 	HasDisorder bool // those of some key come in another order in each run without faults
 
 	Producers   []ended.Producer        // one for each topic that the program writes
+	Idempotent  []string                // the topics whose batches have a producer id
 	TopicWrites map[string]count.Writes // by topic
 	// BusiestPartitions has the partition that gets the most records, for each topic in which several get some.
 	BusiestPartitions map[string]int32

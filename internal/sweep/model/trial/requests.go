@@ -30,12 +30,22 @@ type RequestProfile struct {
 	Calls     []Calls
 	First     *Point // its first write, if it makes one before it responds
 
+	Swap     Swap             // of the route, if this is its first profile
 	Overlaps []Overlap        // of any request of the route
 	Roles    map[Caller]Roles // of the calls that a consumer may make for it
 
 	// Openers has the first request that gives each consumer a record, for those that first get one of this route.
 	Openers map[int]*RequestProfile // by instance
 }
+
+// A Swap is two similar requests that a run sends in reverse order. The first lacks effects that all later ones have.
+type Swap struct {
+	First, Second int
+	Sinks         []string // of those effects
+}
+
+// IsSet reports whether there are such requests.
+func (s Swap) IsSet() bool { return len(s.Sinks) > 0 }
 
 // A Caller is a process, with the shape of one of its calls.
 type Caller struct {

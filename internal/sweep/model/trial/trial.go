@@ -37,6 +37,7 @@ type Trial struct {
 	AloneUntil  int  // if it is not 0, the run gets Record alone, and then only the records up to this number; see play.Alone
 	AwaitsRetry bool // see Player.awaitsRetry
 	AwaitsTrap  bool // an earlier run of the cell has not come to its fault, see play.Player.AwaitTrap
+	KeepsBack   bool // the last record of each partition comes only when the program is silent, see play.Player.keepBack
 	AwaitsStall bool // an earlier run of the cell has stalled, see play.stallWait
 
 	FileDelay time.Duration // for which the first input file after the fault waits at least, if the files are fed in order
@@ -47,6 +48,7 @@ type Trial struct {
 	Topics       []string // that get a bad record, or in which a record waits
 	LeftOut      []int    // the requests that a run without faults does not send
 	Pair         Pair
+	Swap         Swap
 	Lag          Lag
 	OnePartition []string // the topics that get one partition in place of the two that the sweep has chosen
 

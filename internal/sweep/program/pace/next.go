@@ -96,6 +96,7 @@ type Situation struct {
 	Transaction Transaction
 	MayAbort    bool // the sweep may abort the transactions of dead processes
 	MayKill     bool // the program has not been killed yet, and the user has not excused it from kills
+	MustRestart bool // a restart has cured another run, so no record is lost before this run has had one
 	Flow        Flow // of an application with requests
 	Start       Start
 	MayFlush    bool          // the program has not been stopped for that since the last fault
@@ -251,6 +252,8 @@ func nextCompared(s Situation, p Pace, t Timers) Step {
 	case s.Recovers:
 	case atEnd && isCommitted && s.Quiet < p.Patience(t.Lost):
 	case atEnd && isCommitted && s.Outputs == Stored && s.Stalled == 0:
+		return Restart
+	case atEnd && isCommitted && s.MustRestart && s.Stalled == 0:
 		return Restart
 	case atEnd && isCommitted:
 		return GiveUp

@@ -8,6 +8,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/compare/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/faults"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/note"
@@ -41,13 +42,17 @@ func (r *Result) question() *Question {
 	}
 	q := &Question{Values: []string{}}
 	var all []ended.Selector
+	mayIgnore := !r.doubtsEveryOutput()
 	for i := range r.Cells {
 		c := &r.Cells[i]
 		for _, p := range c.Problems {
 			switch {
 			case !p.IsOpen:
-			case c.asksForName(&p):
+			case c.asksForName(&p) && mayIgnore:
 				q.addNaming(p.Naming)
+			case c.asksForName(&p):
+				p.Naming = judge.Naming{} // the answer is then about this damage in that output
+				fallthrough
 			default:
 				all = text.AppendNew(all, c.selectorFor(&p))
 			}
@@ -74,6 +79,18 @@ func (r *Result) question() *Question {
 	}
 	q.Allow, q.Forbid = text.ShellLine(q.IfRight()...), text.ShellLine(q.IfBug()...)
 	return q
+}
+
+// doubtsEveryOutput reports whether nothing would be left to compare if the user ignored each output that the sweep asks about.
+func (r *Result) doubtsEveryOutput() bool {
+	isAsked := map[string]bool{}
+	for i := range r.Cells {
+		for _, p := range r.Cells[i].Problems {
+			isAsked[p.Sink] = isAsked[p.Sink] || p.IsOpen && r.Cells[i].asksForName(&p)
+		}
+	}
+	isLeft := func(s compare.Sink) bool { return s.Method != compare.NotAtAll && !isAsked[phrase.UserName(s.Name)] }
+	return len(r.Compared) > 0 && !slices.ContainsFunc(r.Compared, isLeft)
 }
 
 func (q *Question) addNaming(n judge.Naming) {
