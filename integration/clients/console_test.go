@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 	"github.com/fencepostmq/fencepost/kafkatest"
 )
 
@@ -31,6 +32,7 @@ func requireConsole(t *testing.T) {
 }
 
 func TestConsoleProducerPerfTest(t *testing.T) {
+	tier.Need(t, tier.Full)
 	t.Parallel()
 	requireConsole(t)
 	b := kafkatest.RunT(t, kafkatest.Topic("perf", 1), kafkatest.Fault("disconnect after produce every=10 times=all"))
@@ -47,6 +49,7 @@ func TestConsoleProducerPerfTest(t *testing.T) {
 }
 
 func TestConsoleConfigs(t *testing.T) {
+	tier.Need(t, tier.Full)
 	t.Parallel()
 	requireConsole(t)
 	b := kafkatest.RunT(t, kafkatest.Topic("orders", 1))

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 	"github.com/fencepostmq/fencepost/kafkatest"
 )
 
@@ -16,6 +17,7 @@ const (
 // TestFailover writes records with each client while every broker crashes in turn. A broker crashes when
 // it has stored a certain batch, so each crash loses the response to a stored batch on any machine.
 func TestFailover(t *testing.T) {
+	tier.Need(t, tier.Full)
 	t.Parallel()
 	for _, c := range stockClients {
 		if c.isTool || c.missing == "idempotence" {

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 	"github.com/fencepostmq/fencepost/kafkatest"
 )
 
@@ -81,6 +82,7 @@ func TestSecurity(t *testing.T) {
 
 // TestReauthentication lets a Java consumer authenticate again on the same connection. Then its password changes.
 func TestReauthentication(t *testing.T) {
+	tier.Need(t, tier.Full)
 	c := stockClients[slices.IndexFunc(stockClients, func(c *client) bool { return c.name == "Java" })]
 	c.require(t)
 	const handshakes = "delay 1ms before sasl_handshake times=all"

@@ -81,6 +81,7 @@ func TestRepeatOfRelay(t *testing.T) {
 
 // TestProcessToChange has one process that passes each order on, and one that stores it.
 func TestProcessToChange(t *testing.T) {
+	tier.Need(t, tier.Full)
 	t.Parallel()
 	for name, c := range map[string]struct {
 		tier      tier.Tier

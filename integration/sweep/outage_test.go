@@ -11,6 +11,7 @@ import (
 )
 
 func TestDependencyOutage(t *testing.T) {
+	tier.Need(t, tier.Full)
 	t.Parallel()
 	testDependencyOutage(t, postgres.Get(t))
 }

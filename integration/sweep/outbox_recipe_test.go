@@ -15,6 +15,7 @@ import (
 // TestOutboxRecipe sweeps a service whose relay is a process of its own, and exits if a send fails. The relay comes first, although the
 // other process reads the input.
 func TestOutboxRecipe(t *testing.T) {
+	tier.Need(t, tier.Full)
 	t.Parallel()
 	sweep := func(t *testing.T, relayBug string, flags ...string) result.Result {
 		t.Parallel()

@@ -10,6 +10,7 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
+	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
 
 // A sweepCell is a cell in the JSON output of a sweep.
@@ -90,6 +91,7 @@ func matchesLog(c sweepCell, log string) bool {
 // TestSweepCommand compares the outcome of each cell with the records in the log. It does not run beside other tests,
 // because their load can make the client time out and send a record again.
 func TestSweepCommand(t *testing.T) {
+	tier.Need(t, tier.Full)
 	for _, c := range []struct {
 		idempotent string
 		broken     bool

@@ -15,6 +15,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
 	"github.com/fencepostmq/fencepost/internal/testkit/servertest"
+	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
 
 // sweepInProject returns the command that sweeps one cell of a service in a folder with one file. The service reads its variables from that file.
@@ -106,6 +107,7 @@ func TestRealData(t *testing.T) {
 
 // TestRealDataInRedis has a service that marks each order in Redis before it writes its row.
 func TestRealDataInRedis(t *testing.T) {
+	tier.Need(t, tier.Full)
 	t.Parallel()
 	needConnections(t)
 	sweep := func(t *testing.T, flags ...string) (int, string, string) {
@@ -147,6 +149,7 @@ func composeGrant(t *testing.T) string {
 }
 
 func TestRealDataInMySQL(t *testing.T) {
+	tier.Need(t, tier.Full)
 	t.Parallel()
 	my := servertest.StartMySQL(t)
 	admin := my.URL(servertest.Admin, "")

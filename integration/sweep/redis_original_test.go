@@ -13,6 +13,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/cell"
 	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
 	"github.com/fencepostmq/fencepost/internal/testkit/servertest"
+	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
 
 // redisWithModule returns the URL of an empty server that has the command TINY.ONE.
@@ -82,6 +83,7 @@ func TestDependencyRedisPastTheProxy(t *testing.T) {
 }
 
 func TestDependencyRedisInit(t *testing.T) {
+	tier.Need(t, tier.Full)
 	command := service(t, "redis-counter", "")
 	t.Parallel()
 	url := redisWithModule(t)

@@ -57,6 +57,7 @@ func TestSweepNotes(t *testing.T) {
 
 // TestServiceBehindDaemon has a service that is no child of its command.
 func TestServiceBehindDaemon(t *testing.T) {
+	tier.Need(t, tier.Full)
 	t.Parallel()
 	t.Run("a kill that misses is an error", func(t *testing.T) {
 		t.Parallel()
@@ -216,6 +217,7 @@ func TestPausedProcessEnds(t *testing.T) {
 
 // TestFaultsLeaveTime has a producer whose faults take longer together than its time limit.
 func TestFaultsLeaveTime(t *testing.T) {
+	tier.Need(t, tier.Full)
 	t.Parallel()
 	service(t, "", "")
 	send := fmt.Sprintf("for n in 1 2 3 4 5; do echo $n | %s -P -b $KAFKA_BOOTSTRAP_SERVERS -t out; done", commandtest.Kcat(t))

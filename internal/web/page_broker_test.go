@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 	"github.com/fencepostmq/fencepost/internal/web"
 	"github.com/fencepostmq/fencepost/kafkatest"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -19,6 +20,7 @@ import (
 
 // TestPageWithClients tests the page of a whole broker, with real clients.
 func TestPageWithClients(t *testing.T) {
+	tier.Need(t, tier.Full)
 	browser := web.OpenBrowser(t)
 	for _, c := range []struct {
 		name string

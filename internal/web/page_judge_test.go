@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/fencepostmq/fencepost/internal/web"
 	"github.com/fencepostmq/fencepost/kafkatest"
@@ -17,6 +18,7 @@ import (
 
 // TestPageAgreesWithVerdict checks that the page says what the verdict says.
 func TestPageAgreesWithVerdict(t *testing.T) {
+	tier.Need(t, tier.Full)
 	browser := web.OpenBrowser(t)
 	for _, c := range []struct {
 		name string

@@ -6,10 +6,13 @@ import (
 	"net/http"
 	"sync/atomic"
 	"testing"
+
+	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
 
 // TestPageIsLive tests that the page follows the server, or says that it does not.
 func TestPageIsLive(t *testing.T) {
+	tier.Need(t, tier.Full)
 	b := openBrowser(t)
 	for _, c := range []struct {
 		name string

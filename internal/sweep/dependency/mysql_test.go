@@ -15,6 +15,7 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency/access"
 	"github.com/fencepostmq/fencepost/internal/testkit/servertest"
+	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 	"github.com/go-sql-driver/mysql"
 	"github.com/google/go-cmp/cmp"
 )
@@ -22,6 +23,7 @@ import (
 const mysqlAccounts = `CREATE TABLE accounts (customer varchar(50) PRIMARY KEY, balance bigint); INSERT INTO accounts VALUES ('ana', 0)`
 
 func TestMySQL(t *testing.T) {
+	tier.Need(t, tier.Full)
 	my := servertest.StartMySQL(t)
 	server := open(t, "DB="+my.NewDatabase(t, mysqlAccounts), Options{})
 	t.Run("what a copy has", func(t *testing.T) { testMySQLCopy(t, my) })
