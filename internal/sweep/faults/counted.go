@@ -33,6 +33,7 @@ var nouns = map[string]Noun{
 	faultAborted:  {"an aborted input record", "aborted input records"},
 	faultDisturb:  {"a run with --disturb", "runs with --disturb"},
 	cell.KeyOrder: {"a check of the order", "checks of the order"},
+	faultSwap:     {"another request first", "runs with another request first"},
 	cell.Lag:      {"a lag", "lags"},
 
 	cell.SigtermInOutage: {"SIGTERM in an outage", "SIGTERMs in outages"},

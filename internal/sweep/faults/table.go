@@ -133,13 +133,14 @@ func PossibleRequestTrials(dependencies []string) []trial.Trial {
 	}
 	r.Swap = trial.Swap{Second: 1, Sinks: []string{"*"}}
 	r.Overlaps = []trial.Overlap{{Fault: trial.SlowCommit, Label: r.Label}, {Fault: trial.LostUpdate, Label: r.Label}}
-	reader := trial.ProcessProfile{Instance: 1, Inputs: []string{"*"}, Outputs: []string{"*"}, Commits: 1, Group: trial.DynamicGroup, FirstWork: r.First, IsNew: true}
+	reader := trial.ProcessProfile{Instance: 1, Inputs: []string{"*"}, Commits: 1, Group: trial.DynamicGroup, FirstWork: r.First, IsNew: true}
 	anyWrite := dependency.Point{Writes: true, Txn: &dependency.Transaction{Writes: []dependency.Write{{}}}}
 	r.Processes, r.Openers = append(r.Processes, reader), map[int]*trial.RequestProfile{1: &r}
 	for _, name := range dependencies {
 		r.Calls = append(r.Calls, trial.Calls{Dependency: name, Kind: dependency.HTTP, Points: []dependency.Point{anyWrite}, Streams: anyStream})
 	}
-	all, _ := Plan(&trial.Profile{Workload: ended.Workload{Produces: 1, Brokers: 2}, Requests: []trial.RequestProfile{r}, Lags: anyLags, Idempotent: []string{"*"}, Responses: dependencies})
+	all, _ := Plan(&trial.Profile{Workload: ended.Workload{Produces: 1, Brokers: 2}, Requests: []trial.RequestProfile{r}, Lags: anyLags, Responses: dependencies})
+	all = append(all, r.Trial(r.Route, trial.NewHit(cell.Before, faultDeadProducer, "", ""), *r.First)) // only a process without transactions has it
 	for _, name := range dependencies {
 		all = append(all, r.Trial(r.Route, trial.NewHit(cell.Before, cell.Deadlock, "", ""), trial.Point{Dependency: name}))
 	}
