@@ -48,7 +48,12 @@ func TestCauseNeedsEvidence(t *testing.T) {
 		remove func(*recording.Recording)
 	}{
 		{recordedSweep{design: "relay", bug: "logs-errors"}, func(r *recording.Recording) { r.Trace.Failures, r.Lives, r.Restarts = nil, nil, 0 }},
-		{recordedSweep{design: "relay", bug: "no-idempotence"}, func(r *recording.Recording) { r.Trace.Failures, r.Events, r.Acts = nil, nil, nil }},
+		{recordedSweep{design: "relay", bug: "no-idempotence"}, func(r *recording.Recording) {
+			r.Trace.Failures, r.Events = nil, nil
+			for i := range r.Acts {
+				r.Acts[i].Error, r.Acts[i].Response = "", ""
+			}
+		}},
 		{recordedSweep{design: "ledger", bug: "commits-first", effects: true}, func(r *recording.Recording) { r.Lives, r.Restarts = nil, 0 }},
 	} {
 		program, all := c.sweep.load(t)

@@ -13,7 +13,7 @@ const maxRuns = 4
 // RecordsText names the records of a finding, such as: orders "o-05" to "o-08" (lines 5 to 8).
 func RecordsText(x *compare.Index, f *compare.Finding) string {
 	if len(f.Subjects) == 0 {
-		return text.Plural(f.Records, "output") + " that only their number shows"
+		return text.Plural(f.Records, "output") + " that only a count shows"
 	}
 	var texts []string
 	named, topic := 0, ""
