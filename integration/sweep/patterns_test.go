@@ -3,6 +3,7 @@
 package sweep_test
 
 import (
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -24,7 +25,11 @@ func pattern(t *testing.T, program string) []string {
 	if err := fixture.DependOn("testdata"); err != nil {
 		t.Fatal(err)
 	}
-	return append([]string{"--", "../../.cache/orm/bin/python", "testdata/patterns.py"}, strings.Fields(program)...)
+	python, err := filepath.Abs("../../.cache/orm/bin/python")
+	if err != nil {
+		t.Fatal(err)
+	}
+	return append([]string{"--", python, "testdata/patterns.py"}, strings.Fields(program)...)
 }
 
 // patternTest runs a parallel subtest that sweeps a program. flags is called only if the subtest runs.
@@ -33,6 +38,17 @@ func patternTest(t *testing.T, program string, flags func(*testing.T) []string, 
 		tier.Need(t, tier.Full)
 		t.Parallel()
 		check(t, sweepCommand(t, nil, flags(t), pattern(t, program)))
+	})
+}
+
+// wantPatternError is patternTest for a sweep that stops before its first cell.
+func wantPatternError(t *testing.T, program string, flags func(*testing.T) []string, isRight func(message string) bool) {
+	t.Run(program, func(t *testing.T) {
+		tier.Need(t, tier.Full)
+		t.Parallel()
+		if code, p := commandtest.Run(t, slices.Concat([]string{"sweep"}, flags(t), pattern(t, program))...); code != 2 || !isRight(p.Stderr.String()) {
+			t.Errorf("exit code %d", code)
+		}
 	})
 }
 
@@ -77,11 +93,9 @@ func doubts(want problem) func(*testing.T, result.Result) {
 func TestFirstRequest(t *testing.T) {
 	t.Parallel()
 	patternTest(t, "connects-late wrong", withRequests("--only=swap"), doubts(problem{outcome: cell.Lost, isUnproven: true, name: "POST /orders (line 3)"}))
-	patternTest(t, "connects-late", withRequests("--only=swap"), func(t *testing.T, r result.Result) {
-		if r.Error == "" || len(r.Cells) > 0 {
-			t.Errorf("equal requests get the cells %+v, want none", r.Cells)
-		}
-	})
+	for _, program := range []string{"connects-late", "rewards"} {
+		wantPatternError(t, program, withRequests("--topic=audit", "--only=swap"), func(message string) bool { return strings.Contains(message, "--only") })
+	}
 	risingBids := func(t *testing.T) []string {
 		file := strings.Replace(readFile(t, "../testdata/orders.http"), "1250", "125", 1)
 		return []string{"--requests=" + commandtest.WriteFile(t, "bids.http", file), "--env=PORT={port:web}", "--topic=placed", "--only=swap"}
@@ -126,6 +140,11 @@ func TestRepeatAtRebalanceIsNoted(t *testing.T) {
 func TestLostCallToOnlyRoute(t *testing.T) {
 	t.Parallel()
 	patternTest(t, "commits-first", withOrders(4, "--dependency=API=stub", "--only=offset_commit/after/kill"), finds(problem{outcome: cell.Lost, sink: "PUT /invoices/*"}))
+	patternTest(t, "scores", withOrders(4, "--dependency=API=stub", "--only=503"), func(t *testing.T, r result.Result) {
+		if doubts(problem{outcome: cell.Lost, isUnproven: true})(t, r); len(r.Question.Ignore) > 0 {
+			t.Errorf("the question %+v would leave nothing to compare", r.Question)
+		}
+	})
 }
 
 func TestOutputThatDependsOnPace(t *testing.T) {
@@ -150,6 +169,16 @@ func TestBodyOfJSONLines(t *testing.T) {
 	})
 }
 
+func TestBodyWithHeaderLine(t *testing.T) {
+	t.Parallel()
+	flags := withOrders(20, "--dependency=API=stub", "--calls=PUT /lake/*", "--expect=at-least-once", "--only=API/after/kill")
+	patternTest(t, "uploads with-header", flags, func(t *testing.T, r result.Result) {
+		if wantCells(t, r, 1, cell.Duplicated); !r.Passed() {
+			t.Errorf("the sweep is %s: %+v", r.State(), r.Findings)
+		}
+	})
+}
+
 func TestCausesOfPatterns(t *testing.T) {
 	t.Parallel()
 	patternTest(t, "responds-early", withRequests("--topic=audit", "--only=produce/before/kill", "--only=fatal"), finds(problem{outcome: cell.Lost, mistake: cause.RespondsEarly}))
@@ -159,9 +188,5 @@ func TestCausesOfPatterns(t *testing.T) {
 	patternTest(t, "locks", withPatternTables(withRedis), finds(problem{outcome: cell.Lost, mistake: cause.MarksBeforeWork, data: data{"UPDATE orders"}}))
 	patternTest(t, "claims", withPatternTables(withRequests("--only=produce/after/kill")), finds(problem{outcome: cell.WrongValue, mistake: cause.RelayDrops, data: data{"SKIP LOCKED"}}))
 	patternTest(t, "shares-outbox", withPatternTables(withOrders(12, "--topic=placed", "--only=join")), finds(problem{outcome: cell.Duplicated, mistake: cause.SharesOutbox}))
-	patternTest(t, "hangs", withOrders(12, "--topic=orders:1"), func(t *testing.T, r result.Result) {
-		if r.Error == "" || strings.Contains(r.Error, "{port}") {
-			t.Errorf("got the error %q", r.Error)
-		}
-	})
+	wantPatternError(t, "hangs", withOrders(12, "--topic=orders:1", "--topic=invoices:1"), func(message string) bool { return !strings.Contains(message, "{port}") })
 }

@@ -1,5 +1,6 @@
-"""Small programs on librdkafka, each with one pattern of real services. Usage: patterns.py NAME [wrong]"""
+"""Small programs on librdkafka, each with one pattern of real services. Usage: patterns.py NAME [VARIANT]"""
 
+import contextlib
 import gzip
 import json
 import os
@@ -130,6 +131,18 @@ def raises_bid():
     serve(handle)
 
 
+def rewards():
+    """Each order but the first also has a reward."""
+    producer, orders = new_producer(), []
+
+    def handle(body):
+        for topic in ["placed", "audit"] if orders else ["placed"]:
+            send(producer, topic, body)
+        orders.append(body)
+
+    serve(handle)
+
+
 def responds_early():
     producer = new_producer()
 
@@ -206,6 +219,17 @@ def commits_first():
         call("PUT", "/invoices/" + json.loads(record.value())["id"], record.value())
 
 
+def scores():
+    """Its output is a file. The score is optional."""
+    consumer = subscribe()
+    for record in records(consumer):
+        with contextlib.suppress(OSError):
+            urllib.request.urlopen(os.environ["API"] + "/score", record.value()).close()
+        with open(os.environ["FENCEPOST_DIR"] + "/ledger", "ab") as ledger:
+            ledger.write(record.value())
+        commit(consumer, message=record)
+
+
 def copies_latest():
     """Once a second it sends the latest record of each key."""
     consumer, producer, latest, due = subscribe(), new_producer(), {}, time.monotonic() + 1
@@ -225,6 +249,8 @@ def uploads():
     consumer = subscribe()
     while True:
         if batch := [record.value() or b"" for record in consumer.consume(5, 0.3) if not record.error()]:
+            if sys.argv[2:] == ["with-header"]:
+                batch.insert(0, json.dumps({"last": json.loads(batch[-1])["id"], "count": len(batch)}).encode())
             call("PUT", f"/lake/{uuid.uuid4()}.jsonl.gz", gzip.compress(b"\n".join(batch)))
             commit(consumer)
 

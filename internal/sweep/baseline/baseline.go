@@ -312,8 +312,12 @@ func (b *Baseline) disagreement(d *compare.Disagreement, x, y *recording.Recordi
 		}
 	}
 	if dropped := b.droppedInOneRun(x, y); len(dropped) > 0 {
+		var offer string
+		if phrase.IsTopic(d.Sink) {
+			offer = "if it sends only the latest record of each key, use --last " + d.Sink + "; "
+		}
 		return fmt.Errorf("two runs without faults disagree about %s: %s: committed in both, but with an output in only one. The program either loses records "+
-			"without any fault, or chooses them by time, by chance, or by their order within a batch; %s", phrase.SinkName(d.Sink), b.inputsText(dropped), phrase.See("two-runs-disagree"))
+			"without any fault, or chooses them by time, by chance, or by their order within a batch; %s%s", phrase.SinkName(d.Sink), b.inputsText(dropped), offer, phrase.See("two-runs-disagree"))
 	}
 	kind, name := compare.SplitSink(d.Sink)
 	help := []string{"if runs share state, give each its own with {dir}, {port} and --setup, or use --parallel 1"}

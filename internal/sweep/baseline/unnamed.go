@@ -1,6 +1,7 @@
 package baseline
 
 import (
+	"cmp"
 	"errors"
 	"maps"
 	"slices"
@@ -82,6 +83,9 @@ func withUnnamed(s *spec.Spec, x, y *recording.Recording, calibrate func(seeing)
 	hasOnlyKeys := areAll && !hasRoute // so they are no cache, and must agree as any output must
 	wide, errWide := u.calibrate(s, calibrate, hasOnlyKeys)
 	switch {
+	case areAll && errWide != nil && len(u.Varying) > 0: // the program has outputs, and the error has to say how they vary
+		_, err := new(Unnamed).calibrate(s, calibrate, true)
+		return nil, cmp.Or(err, errWide)
 	case areAll && errWide != nil:
 		return nil, errWide
 	case areAll:
@@ -163,6 +167,9 @@ func (b *Baseline) IsOnlyOutput(sink string) bool {
 	u := &b.Unnamed
 	if !u.AreAll || len(u.Varying)+len(u.WithoutID) > 0 {
 		return false
+	}
+	if b.Survey.HasFiles {
+		return false // such as a database of SQLite that no --effects reads
 	}
 	return slices.Equal(b.InDoubt(), []string{sink})
 }

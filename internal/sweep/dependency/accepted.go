@@ -3,7 +3,6 @@ package dependency
 import (
 	"bytes"
 	"compress/gzip"
-	"encoding/json"
 	"fmt"
 	"io"
 	"net/http"
@@ -138,7 +137,7 @@ func (a *accepted) add(r *http.Request, body []byte, status int) error {
 		return nil
 	}
 	content := readable(r, body)
-	call := acceptedCall{r.Method + " " + unescape(r.URL.RequestURI()), content}
+	call := acceptedCall{r.Method + " " + unescape(r.URL.RequestURI()), content, a.run.recordLines(content)}
 	identity := [2]string{name, a.identity(r, content)}
 	lacksID := len(a.patterns) == 0 && !a.run.HasID([]byte(call.String()))
 	a.mu.Lock()
@@ -233,26 +232,6 @@ func (a *accepted) list() map[string][]string {
 		for _, call := range calls {
 			all[name] = append(all[name], call.outputs()...)
 		}
-	}
-	return all
-}
-
-// An acceptedCall is a request that counts. head has its method and its path.
-type acceptedCall struct{ head, body string }
-
-func (c acceptedCall) String() string { return strings.TrimSuffix(c.head+" "+c.body, " ") }
-
-func (c acceptedCall) size() int { return len(c.head) + len(c.body) }
-
-// outputs returns the call, or one call for each line if its body has JSON lines. Which records share a body depends on timing.
-func (c acceptedCall) outputs() (all []string) {
-	isObject := func(line string) bool { return strings.HasPrefix(line, "{") && json.Valid([]byte(line)) }
-	lines := strings.FieldsFunc(c.body, func(r rune) bool { return r == '\n' || r == '\r' })
-	if isOneDocument := json.Valid([]byte(c.body)); isOneDocument || !slices.ContainsFunc(lines, isObject) {
-		return []string{c.String()}
-	}
-	for _, line := range lines {
-		all = append(all, acceptedCall{c.head, line}.String())
 	}
 	return all
 }

@@ -16,7 +16,7 @@ const endsProducer = "error OUT_OF_ORDER_SEQUENCE_NUMBER"
 // deadProducerFault finds a program that retries for ever with a producer that has ended. After the error of fatalFault, the producer lives on.
 // An exit is a right reaction, so the duplicates of a restart are left to the kills.
 var deadProducerFault = &Fault{
-	Name: faultDeadProducer, Class: cell.ClassFailure, Needs: trial.NeedsWrite, Verb: "met", Moment: "an error that can end its producer {}", Tried: failedWrites,
+	Name: faultDeadProducer, Class: cell.ClassFailure, Needs: trial.NeedsWrite, Verb: "met", Moment: "an error that can end its producer", Tried: failedWrites,
 	Applies: never, Script: playRule, Lenient: always, Wrong: []cell.Outcome{cell.Lost, cell.HalfDone, cell.WrongValue},
 	Parts: func(c cell.Cell) []cell.Cell { return []cell.Cell{c.WithFault(c.API, cell.Before, cell.Fatal)} },
 	Cells: func(profile *trial.Profile) ([]trial.Trial, []trial.Untried) {

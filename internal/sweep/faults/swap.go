@@ -17,7 +17,7 @@ const faultSwap = "swap"
 // swapFault is for a route whose first request lacks an effect even without faults. Every other cell would take that for right.
 var swapFault = &Fault{
 	Name: faultSwap, Class: cell.ClassNone, Needs: trial.NeedsWrite, Moment: "another request came first", Tried: "another request first", Applies: never,
-	Unproven: "the first request may lack that effect on purpose", Judge: judgeSwap,
+	Judge: judgeSwap,
 	AtRequest: &AtRequest{
 		Script: play.Swapped,
 		Cells: func(profile *trial.Profile) ([]trial.Trial, []trial.Untried) {
@@ -41,7 +41,8 @@ func judgeSwap(r *recording.Recording, b *baseline.Baseline) []judge.Problem {
 	why := "the first request of " + first.Route + " is not in " + phrase.PlaceList(swap.Sinks)
 	return []judge.Problem{{
 		Outcome: cell.Lost, IsWrong: true, Sink: phrase.UserName(swap.Sinks[0]), Records: 1, Names: []string{first.String()}, Cause: why,
-		Text:   fmt.Sprintf("%s gets %d, but is not in %s. It is there if %s comes first, and then that one is missing", first, b.App.Whole.Statuses[swap.First], phrase.PlaceList(swap.Sinks), second),
-		Advice: "connect the producer and the database before the first request, or let that request wait for the connection",
+		Text:     fmt.Sprintf("%s gets %d, but is not in %s. It is there if %s comes first, and then that one is missing", first, b.App.Whole.Statuses[swap.First], phrase.PlaceList(swap.Sinks), second),
+		Unproven: "the first request may lack that effect on purpose",
+		Advice:   "connect the producer and the database before the first request, or let that request wait for the connection",
 	}}
 }

@@ -71,14 +71,14 @@ func askAboutUnnamed(problems []Problem, b *baseline.Baseline) {
 		if !p.IsWrong || sink == "" {
 			continue
 		}
-		isOnly := b.IsOnlyOutput(sink)
-		if isOnly && p.Outcome == cell.Lost {
-			continue // whatever the calls mean, the record is committed and nothing was done for it
+		if b.IsOnlyOutput(sink) && p.Outcome == cell.Lost {
+			p.AddReason("the sweep sees no other output; if " + p.Sink + " is optional, name the real output with --effects or --dependency")
+			continue
 		}
 		d := sinkDoubtOf(sink, b.Spec)
 		offer := phrase.OfferIgnore(d.ifRight, p.Sink)
 		p.Advice, p.Offer = phrase.JoinClauses(offer.Text, d.ifOutput), IgnoreOffer{Pattern: offer.Ignores, OtherAdvice: d.ifOutput}
-		if isOnly { // --ignore would leave nothing to compare
+		if b.Unnamed.AreAll && len(b.InDoubt()) == 1 { // --ignore would leave nothing to compare
 			p.ReplaceAdvice(d.ifOutput)
 		}
 		p.Process, p.LeadsToRetry = "", false // what the program has to change is told once the output is named

@@ -230,7 +230,7 @@ func (p *Player) survey() {
 	v.Criteria.Ignore = append(slices.Clip(v.Criteria.Ignore), p.Spec.Ignore...)
 	v.Pace, v.OtherServers, v.Unserved, v.Tables = p.meter.pace, p.meter.otherServers(), s.Kafka.Server.Wire.Unserved(), s.Outputs.Tables()
 	v.Pace.Stubborn = slices.ContainsFunc(s.Reader.Lives(), func(l lifecycle.Life) bool { return l.Stubborn })
-	v.Usage = s.Measure()
+	v.Usage, v.HasFiles = s.Measure(), s.Commands.Variables.HasFiles()
 	s.CompleteEarly(v.Early)
 	unnamed := &p.Rec.Unnamed
 	unnamed.Tables = s.Outputs.Apart().Tables

@@ -208,6 +208,7 @@ type Survey struct {
 	Counted  []string         `json:",omitempty"` // see ended.CountedTopics
 	Ordered  bool
 	Attached bool // the program is a test
+	HasFiles bool `json:",omitempty"` // in {dir}
 
 	Habits map[string]pace.Habits `json:",omitempty"` // by process, from the first run of an application
 

@@ -172,3 +172,9 @@ func (v *Variables) nameOf(address netip.AddrPort) string {
 	}
 	return address.String()
 }
+
+// HasFiles reports whether anything is stored in {dir}.
+func (v *Variables) HasFiles() bool {
+	entries, _ := os.ReadDir(v.dir) // a run without that folder has none
+	return len(entries) > 0
+}

@@ -35,6 +35,9 @@ func (s cellProblem) isLostByFailure() bool {
 	if !s.IsBug() || !s.Mistake.IsOfHandler() {
 		return false
 	}
+	if s.Mistake == cause.RespondsEarly {
+		return false // the one response has to wait, whichever write is missing
+	}
 	return s.harm() == cell.Lost && faults.Of(s.cell.Cell).Class == cell.ClassFailure
 }
 
