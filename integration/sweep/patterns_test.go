@@ -147,16 +147,26 @@ func TestLostCallToOnlyRoute(t *testing.T) {
 	})
 }
 
+// Chance decides whether the runs without faults already disagree, and whether a fault changes which records the program skips.
 func TestOutputThatDependsOnPace(t *testing.T) {
+	tier.Need(t, tier.Full)
 	t.Parallel()
-	flags := withOrders(12, "--input-key=customer", "--topic=latest", "--expect=at-least-once", "--only=produce/before/kill")
-	patternTest(t, "copies-latest", flags, func(t *testing.T, r result.Result) {
-		// Chance decides whether the runs without faults already disagree, and whether the kill changes which records are skipped.
-		offersLast := strings.Contains(r.Error, "--last latest") || slices.ContainsFunc(r.Findings, func(f result.Finding) bool { return strings.Contains(f.Advice, "--last latest") })
-		if r.Broken > 0 || !r.Passed() && !offersLast {
-			t.Errorf("the sweep is %s (%s): %+v", r.State(), r.Error, r.Findings)
-		}
-	})
+	for name, c := range map[string]struct {
+		flags  []string
+		advice string
+	}{
+		"a topic": {[]string{"--topic=latest", "--only=produce/*/kill"}, "--last latest"},
+		"calls":   {[]string{"--dependency=API=stub", "--calls=PUT /latest/*", "--only=API/after/kill", "--only=503"}, "PUT /latest/*"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			flags := withOrders(12, "--input-key=customer", "--expect=at-least-once")(t)
+			code, p := commandtest.Run(t, slices.Concat([]string{"sweep"}, flags, c.flags, pattern(t, "copies-latest"))...)
+			if t.Log("exit code", code); code == 1 || code != 0 && !strings.Contains(p.Stdout.String()+p.Stderr.String(), c.advice) {
+				t.Errorf("want a pass, or a doubt that names %s", c.advice)
+			}
+		})
+	}
 }
 
 func TestBodyOfJSONLines(t *testing.T) {

@@ -238,7 +238,10 @@ def copies_latest():
             latest[record.key()] = record.value()
         if time.monotonic() > due:
             for key, value in latest.items():
-                send(producer, "latest", value, key)
+                if "API" in os.environ:
+                    call("PUT", "/latest/" + key.decode(), value)
+                else:
+                    send(producer, "latest", value, key)
             if latest:
                 commit(consumer)
             latest, due = {}, time.monotonic() + 1

@@ -6,17 +6,22 @@ import (
 	"slices"
 )
 
-// This file is about a topic that gets only the latest record or total of each key, on a timer. Which others it gets depends on timing.
+// This file is about a topic or an API that gets only the latest record or total of each key, on a timer. Which others it gets depends on timing.
 
 // maxSuperseded bounds the records and the keys that Superseded looks at.
 const maxSuperseded = 1000
 
 // Superseded returns the input records that have no output in a topic, although it has an output for their key.
+// Calls have no key, so there it returns all records without one.
 func (r *Reference) Superseded(sink string, outputs []Record) (inputs []int) {
-	if kind, _ := SplitSink(sink); kind != TopicSink || partOf(r.rules.Last, sink) != nil {
+	x := r.rules.Input
+	kind, _ := SplitSink(sink)
+	if kind == CallsSink {
+		return x.Trace(Run{sink: outputs}).None
+	}
+	if kind != TopicSink || partOf(r.rules.Last, sink) != nil {
 		return nil
 	}
-	x := r.rules.Input
 	keys := slices.Sorted(maps.Keys(lastOfEachKey(outputs)))
 	if len(outputs) >= x.Len() || slices.Contains(keys, "") {
 		return nil
@@ -32,10 +37,13 @@ func (r *Reference) Superseded(sink string, outputs []Record) (inputs []int) {
 	return inputs
 }
 
-// DependsOnPace reports whether a topic is not as usual in a run without faults at another pace, while each key ends with the same value.
+// DependsOnPace reports whether a sink is not as usual in a run without faults at another pace, while each key of a topic ends with the same value.
 func (r *Reference) DependsOnPace(sink string, usual []Record, paced Run) bool {
 	if !slices.ContainsFunc(r.Compare(paced), func(f Finding) bool { return f.Sink == sink }) {
 		return false
+	}
+	if kind, _ := SplitSink(sink); kind == CallsSink {
+		return true
 	}
 	return maps.EqualFunc(lastOfEachKey(usual), lastOfEachKey(paced[sink]), r.isSameUpdate)
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
+	"github.com/fencepostmq/fencepost/internal/sweep/compare/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/model/spec"
 	"github.com/fencepostmq/fencepost/internal/text"
@@ -29,9 +30,15 @@ func doubtIfPaced(problems []Problem, r *recording.Recording, b *baseline.Baseli
 		if !p.IsWrong || p.Finding == nil {
 			continue
 		}
-		if sink := p.Finding.Sink; b.MayDependOnPace(sink) && b.Reference.DependsOnPace(sink, b.Plain.Outputs[sink], r.Paced) {
-			p.Unproven = "even without a fault, which records " + p.Sink + " gets depends on the pace of the input, while each key ends with the same value"
-			p.Mistake, p.Process, p.LeadsToRetry, p.Key = "", "", false, sink
+		sink := p.Finding.Sink
+		if !b.MayDependOnPace(sink) || !b.Reference.DependsOnPace(sink, b.Plain.Outputs[sink], r.Paced) {
+			continue
+		}
+		p.Unproven = "even without a fault, which records " + p.Sink + " gets depends on the pace of the input"
+		p.Mistake, p.Process, p.LeadsToRetry, p.Key = "", "", false, sink
+		p.ReplaceAdvice("let the program send every record in a sweep, or compare what the server has in the end, with --effects")
+		if phrase.IsTopic(sink) {
+			p.Unproven += ", while each key ends with the same value"
 			p.ReplaceAdvice("if only the last value of each key matters, use --last " + text.ShellWord(p.Sink))
 		}
 	}

@@ -71,6 +71,9 @@ func askAboutUnnamed(problems []Problem, b *baseline.Baseline) {
 		if !p.IsWrong || sink == "" {
 			continue
 		}
+		if b.IsOnlyOutput(sink) && p.Unproven != "" {
+			continue // naming the route would not decide that
+		}
 		if b.IsOnlyOutput(sink) && p.Outcome == cell.Lost {
 			p.AddReason("the sweep sees no other output; if " + p.Sink + " is optional, name the real output with --effects or --dependency")
 			continue
