@@ -46,7 +46,7 @@ var correctPrograms = []struct {
 		wantServiceOutcomes(t, sweepService(t, nil, "queue", ""), 12, blockedAtBadRecords)
 	}},
 	{"totals", tier.EndToEnd, "it never commits, and sums all its input again after each start", func(t *testing.T) {
-		wantServiceOutcomes(t, sweepService(t, nil, "totals", ""), 13, map[string]cell.Outcome{resentCell: cell.Duplicated})
+		wantServiceOutcomes(t, sweepService(t, nil, "totals", ""), 14, map[string]cell.Outcome{resentCell: cell.Duplicated})
 	}},
 	{"stock", tier.EndToEnd, "the last order takes the last item, so one more order leaves none for it", func(t *testing.T) {
 		// Only a UUID varies, so a copy of a record with a new id is a valid order.

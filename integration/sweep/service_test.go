@@ -240,7 +240,7 @@ func TestRightServices(t *testing.T) {
 			map[string]cell.Outcome{"produce/before/fatal/first": cell.Moved}},
 		{"at least once", "relay", append(only("produce/*/kill/first", "produce/after/kill/last"), "--expect", "at-least-once"), 3,
 			map[string]cell.Outcome{"produce/after/kill/first": cell.Duplicated, "produce/after/kill/last": cell.Duplicated}},
-		{"an outbox", "outbox", only("produce"), 6, map[string]cell.Outcome{"produce/after/kill/first": cell.Duplicated}},
+		{"an outbox", "outbox", only("produce"), 7, map[string]cell.Outcome{"produce/after/kill/first": cell.Duplicated}},
 		{"a zombie", "inbox", only("pause"), 2, nil},
 		{"a cooperative queue", "cooperative", append(only("handover"), twoPartitions...), 1, nil},
 		{"a commit on a timer", "timer", only("overtaken", "ahead"), 2, nil},
