@@ -61,7 +61,10 @@ def relay() -> None:
                         send(key, value)
                         db.execute("delete from outbox where id = %s", (row,))
                     time.sleep(0.1)
-        except (psycopg.Error, KafkaException):
+        except (psycopg.Error, KafkaException) as error:
+            if isinstance(error, KafkaException) and error.args[0].fatal():
+                logging.exception("this producer will never send again, so the process exits and is restarted")
+                os._exit(1)
             logging.exception("the relay tries again")
             time.sleep(0.1)
 
